@@ -83,6 +83,11 @@ func TestAnUndoThatEnablesNoKeyMarksNone(t *testing.T) {
 	if !w.authenticates(key) {
 		t.Error("the key is stopped")
 	}
+	w.must(w.root, "DeleteAccessKey", "UserName", "bob", "AccessKeyId", key.id)
+	w.mustUndo(w.root, w.newest())
+	if k, _ := w.store.View().AccessKey(iam.AccessKeyID(key.id)); k.EnabledBy != nil {
+		t.Errorf("the key that is restored as disabled is enabled by %v", k.EnabledBy)
+	}
 }
 
 func TestTheCreationOfARestoredKeyCanBeUndone(t *testing.T) {
@@ -93,6 +98,9 @@ func TestTheCreationOfARestoredKeyCanBeUndone(t *testing.T) {
 		created := w.newest()
 		w.setKeyStatus(w.root, "bob", key, "Inactive")
 		w.mustUndo(w.root, w.newest())
+		if k, _ := w.store.View().AccessKey(iam.AccessKeyID(key.id)); (k.EnabledBy != nil) != (level >= iam.LeakLevel) {
+			t.Errorf("level %d: the key is enabled by %v", level, k.EnabledBy)
+		}
 		w.mustUndo(w.root, created)
 		if w.authenticates(key) {
 			t.Errorf("level %d: the key still works", level)

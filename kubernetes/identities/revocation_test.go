@@ -172,3 +172,27 @@ func TestTheOverlapDoesNotOutlastTheResource(t *testing.T) {
 		t.Errorf("the keys expire at %v, want both at %s", got, soon)
 	}
 }
+
+func TestARejectedResourceCanTakeADisablingOver(t *testing.T) {
+	w, now := newWorld(t), time.Now()
+	w.add("photos", "users ann {policies: [readonly]}\naccesskeys ann {user: ann}")
+	w.apply("photos", now)
+	w.setStatus("ann", iam.Inactive)
+	for _, spec := range []string{`{policies: [missing], disabled: true}`, `{}`} {
+		w.change("users", "ann", spec)
+		w.apply("photos", now)
+	}
+	w.wantWorks("ann", true)
+}
+
+func TestNoKeyIsDeletedWhileTheSecretHasNone(t *testing.T) {
+	w, now := newWorld(t), time.Now()
+	w.add("photos", `accesskeys app {bucket: photos, access: [read], rotateEvery: 720h}`)
+	w.apply("photos", now)
+	w.rotate(now)
+	w.change("accesskeys", "app", `{bucket: photos, access: [dance], secretName: other}`)
+	w.apply("photos", now.Add(2*Overlap))
+	if got := w.expirations(); len(got) != 2 {
+		t.Errorf("the keys are %v", got)
+	}
+}
