@@ -59,7 +59,7 @@ func perform(c *call.Call, asked *s3.Result, body []byte, to Operation) (answer 
 	}
 	look := func() (cmd iam.Command, err error) {
 		b := BucketNamed(c, asked.Bucket)
-		if asked.Operation == s3.OpDeleteBucket && !b.Recorded && isWitnessed(c) { // a concurrent deletion may have removed the caller's record
+		if asked.Operation == s3.OpDeleteBucket && isAlreadyDeleted(c, b) {
 			answer = s3Answer{status: http.StatusNoContent}
 			return nil, ErrNoChange
 		}
