@@ -115,7 +115,7 @@ func TestNobodyGetsMoreThanTheFormSays(t *testing.T) {
 
 	b.part("what a page was about to ask when its session ends is no error", func(t *testing.T) {
 		b.run(`const real = setTimeout, held = [];
-			window.setTimeout = (run, ms = 0) => (ms > 100 ? held.push(run) : real(run, ms));
+			window.setTimeout = (run, ms = 0) => (ms > 100 && ms < 5000 ? held.push(run) : real(run, ms)); // not the timeout of the sign-out
 			await visit("#/policies/new"); // whose editor checks its text a moment later
 			await press("Sign out");
 			await see("Sign in to Doorward");
