@@ -32,6 +32,7 @@ func TestOnlyTheGatewayTellsTheStoreWhatTheServerHas(t *testing.T) {
 			}
 			ask("an old bucket at the store", "PUT", worldOf(t).iam, "/old-photos", 403)
 			ask("its confirmation at the store", "PUT", worldOf(t).iam, "/old-photos", 403, stateHeader, "created")
+			ask("its end at the store, which has no record", "DELETE", worldOf(t).iam, "/old-photos", 403, stateHeader, "deleted")
 			ask("an old bucket at the gateway", "PUT", front, "/old-photos", 409, "X-Doorward-Bucket", "refused")
 			recorded("/old-photos", false)
 			ask("a new bucket", "PUT", front, own, 200, "X-Doorward-Witness", "00")
