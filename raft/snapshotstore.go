@@ -1,12 +1,14 @@
 package raft
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/cespare/xxhash/v2"
@@ -29,6 +31,8 @@ type snapshotStore struct {
 	disk *disk
 	log  *logStore
 	last atomic.Uint64 // entry of the newest, zero if there is none
+
+	completing sync.Mutex // a snapshot of this node and one of the leader can be completed at once
 
 	newest atomic.Value                   // string: its ID
 	damage atomic.Pointer[snapshotDamage] // nil: none is known
@@ -73,8 +77,9 @@ func (k *snapshotSink) Close() error {
 	if err != nil {
 		return err
 	}
-	k.store.last.Store(k.index)
-	k.store.newest.Store(k.ID())
+	if !k.store.setNewest(k.index, k.ID()) {
+		return errSuperseded
+	}
 	k.store.configurations.saw(k.members.index, k.members.servers)
 	if dropped {
 		k.store.disk.fail(fmt.Errorf("%w: the snapshot at %d replaced a log that had diverged", ErrRestart, k.index))
@@ -82,15 +87,44 @@ func (k *snapshotSink) Close() error {
 	return nil
 }
 
+// errSuperseded keeps the library from taking an older snapshot for its newest.
+var errSuperseded = errors.New("a newer snapshot was completed in the meantime")
+
+// setNewest records a completed snapshot, unless there is a newer one.
+func (s *snapshotStore) setNewest(index uint64, id string) bool {
+	s.completing.Lock()
+	defer s.completing.Unlock()
+	if index < s.last.Load() {
+		return false
+	}
+	s.last.Store(index)
+	s.newest.Store(id)
+	return true
+}
+
 // covered returns the last entry that the newest snapshot has and the state machine
 // too; zero if there is none.
 func (n *Node) covered() uint64 {
+	select {
+	case <-n.running:
+	case <-n.stopping:
+		return 0
+	}
 	last := n.snaps.last.Load()
-	// A snapshot that came from elsewhere is durable before it is in effect.
-	if applied, _ := n.machine.applied.get(); last > applied {
+	// A snapshot that came from elsewhere is durable before it is in effect. The state machine's index omits changes of the members.
+	if last > n.raft.AppliedIndex() {
 		return 0
 	}
 	return last
+}
+
+// hasEntry reads the log first, because a snapshot is completed before its entries are compacted.
+func (n *Node) hasEntry(index, term uint64) bool {
+	var entry hraft.Log
+	if n.entries.read(index, &entry) == nil && entry.Term == term {
+		return true
+	}
+	return index <= n.covered()
 }
 
 // dropConflict empties a log that contradicts a durable snapshot: its entry at the

@@ -89,6 +89,8 @@ type gate interface {
 	// covered returns the last entry that the newest snapshot has and the state machine
 	// too; zero if there is none.
 	covered() uint64
+	// hasEntry reports whether the log has that entry, or a snapshot covers its index.
+	hasEntry(index, term uint64) bool
 	// rests reports, after a moment, whether an entry that this node has proposed in a term
 	// is committed, and nothing is on its way behind it.
 	rests(index, term uint64) bool
@@ -162,7 +164,8 @@ func (t *serialTransport) pass() {
 					beginAfter(r, last)
 				}
 			case *hraft.InstallSnapshotRequest:
-				if r.LastLogIndex <= t.gate.covered() {
+				t.awaitIdle(retry)
+				if t.gate.hasEntry(r.LastLogIndex, r.LastLogTerm) {
 					go passOver(rpc, r) // ends with the connection
 					continue
 				}
@@ -188,6 +191,11 @@ func (t *serialTransport) deliver(rpc hraft.RPC, retry *time.Timer) {
 		}
 	}
 	rpc.Respond(nil, ErrDiskStalled)
+}
+
+// awaitIdle waits until the library has started, and has completed the previous request. It rejects an empty request without logging it.
+func (t *serialTransport) awaitIdle(retry *time.Timer) {
+	t.deliver(hraft.RPC{RespChan: make(chan hraft.RPCResponse, 1)}, retry)
 }
 
 // refusal says why a request for a vote is not for the library to answer.
@@ -227,8 +235,8 @@ func beginAfter(r *hraft.AppendEntriesRequest, last uint64) {
 	r.PrevLogEntry, r.PrevLogTerm = 0, 0
 }
 
-// passOver answers that a snapshot is installed which this node is past. The library
-// would go back to it, and then lack the entries between it and its log.
+// passOver responds that a snapshot is installed, because this node has its last entry. The library
+// would revert the state to the snapshot, and panic if the following entries have been compacted.
 func passOver(rpc hraft.RPC, r *hraft.InstallSnapshotRequest) {
 	_, err := io.Copy(io.Discard, rpc.Reader)
 	rpc.Respond(&hraft.InstallSnapshotResponse{Term: r.Term, Success: err == nil}, err)

@@ -30,6 +30,7 @@ type everybody struct{}
 
 func (everybody) admitted() bool                     { return true }
 func (everybody) covered() uint64                    { return 0 }
+func (everybody) hasEntry(uint64, uint64) bool       { return false }
 func (everybody) rests(uint64, uint64) bool          { return false }
 func (everybody) durable(i uint64) uint64            { return i }
 func (everybody) lost() hraft.ServerAddress          { return "" }
