@@ -644,7 +644,12 @@ func (m *handwork) tenant(was, is *iam.Account) {
 	case is == nil:
 		m.call("DELETE", "/v1/accounts/"+string(was.ID)+"?cascade=true", "")
 	case was == nil:
-		m.call("POST", "/v1/accounts", fmt.Sprintf(`{"name":%q,"id":%q}`, is.Name, is.ID)).creates = true
+		body := map[string]any{"name": is.Name, "id": is.ID}
+		if _, isLimited := m.after.Limits(iam.LimitsOfAccount(is.ID)); isLimited {
+			body["limits"] = map[string]int{"requests_per_second": 7}
+		}
+		text, _ := json.Marshal(body)
+		m.call("POST", "/v1/accounts", string(text)).creates = true
 	default:
 		changed := changedFields(m, was, is, "Name Email Status Quotas ServiceControl Alias")
 		if changed("Name Email Status Quotas ServiceControl") {
@@ -671,6 +676,9 @@ func (m *handwork) limits(name string) {
 			m.account = c.Bucket.Account
 			m.call("PUT", "/v1/buckets/"+c.Bucket.Name+"/limits", body)
 		case c.Account != nil && iam.LimitsOfAccount(c.Account.ID) == name:
+			if _, existed := m.before.Account(c.Account.ID); !existed {
+				continue // its creation sets them
+			}
 			m.account = account
 			m.call("PATCH", "/v1/accounts/"+string(c.Account.ID), `{"limits":`+body+`}`)
 		}

@@ -154,7 +154,7 @@ func differences(before, after *state.View) (all []recordChange) {
 // undoRestores undoes a call, with and without enabling secrets: as the root user, or else as its caller.
 func (e *escalation) undoRestores(c playedCall) string {
 	rollBack, after := e.checkpoint(), e.store.View()
-	if isIrreversible(c, after) {
+	if isIrreversible(c, after) || importsPrivateServiceAccount(c, after) {
 		return ""
 	}
 	for _, enableSecrets := range []bool{false, true} {
@@ -183,6 +183,21 @@ func isIrreversible(c playedCall, after *state.View) bool {
 		slices.ContainsFunc(differences(c.before, after), func(r recordChange) bool {
 			return r.was == iam.Change{} && (r.is.Bucket != nil || r.is.Account != nil)
 		})
+}
+
+// importsPrivateServiceAccount reports whether a call imports a service account that only its user can delete.
+func importsPrivateServiceAccount(c playedCall, after *state.View) bool {
+	if c.route != "POST /v1/import" || after.Settings().ManageServiceAccounts {
+		return false
+	}
+	return slices.ContainsFunc(differences(c.before, after), func(r recordChange) bool {
+		s := r.is.ServiceAccount
+		if s == nil || r.was != (iam.Change{}) || s.Origin != "" {
+			return false
+		}
+		_, userExisted := c.before.User(s.ParentRef().Account, s.Parent)
+		return userExisted
+	})
 }
 
 // asOperator returns the root user's credentials, and selects the account in which a call was made.
