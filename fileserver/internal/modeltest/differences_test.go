@@ -11,20 +11,25 @@ import (
 )
 
 func TestTheManualHasTheSameDifferences(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/file-server.md")
+	documented := slices.Concat(readDifferences(t, "file-server.md"), readDifferences(t, "shared-mode.md"))
+	want := [][]difference{commonDifferences, builtInDifferences, sharedDifferences}
+	if !slices.EqualFunc(documented, want, slices.Equal) {
+		t.Errorf("the manual has\n%q\nand the model\n%q", documented, want)
+	}
+}
+
+// readDifferences returns the lists in the section "Differences from S3" of a reference page.
+func readDifferences(t *testing.T, name string) (lists [][]difference) {
+	page, err := os.ReadFile("../../../docs/reference/" + name)
 	servertest.Must(t, err)
 	_, section, _ := strings.Cut(string(page), "\n## Differences from S3\n")
 	section, _, _ = strings.Cut(section, "\n#")
-	var documented [][]difference
 	for _, list := range regexp.MustCompile(`(?m)(^- .*\n)+`).FindAllString(section, -1) {
 		var entries []difference
 		for _, entry := range regexp.MustCompile(`(?m)^- (.*?\.)\s`).FindAllStringSubmatch(list, -1) {
 			entries = append(entries, difference(entry[1]))
 		}
-		documented = append(documented, entries)
+		lists = append(lists, entries)
 	}
-	want := [][]difference{commonDifferences, builtInDifferences, sharedDifferences}
-	if !slices.EqualFunc(documented, want, slices.Equal) {
-		t.Errorf("the manual has\n%q\nand the model\n%q", documented, want)
-	}
+	return lists
 }

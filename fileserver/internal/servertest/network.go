@@ -62,7 +62,7 @@ func (b *balancer) Do(r *http.Request) (*http.Response, error) {
 	return b.hosts[bits.OnesCount32(b.count.Add(1))%2].Do(r)
 }
 
-// The following methods are all exceptions that the suite makes for a network. docs/reference/file-server.md lists them.
+// The following methods are all exceptions that the suite makes for a network. docs/reference/shared-mode.md lists them.
 
 func (s *site) isOnNFS() bool { return s.network != nil && s.network.IsNFS }
 
