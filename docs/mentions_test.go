@@ -42,7 +42,7 @@ var releasedLinks = map[string][]string{
 	"reference/settings.md":           nil,
 	"reference/signatures.md":         nil,
 	"reference/status.md":             nil,
-	"reference/upgrades.md":           {"bucket assign"},
+	"reference/upgrades.md":           {"bucket assign", "switch-server.yaml", "](old-releases.md)"},
 
 	"reference/upgrades.md#buckets-without-an-owner": {"bucket assign --rest"},
 }

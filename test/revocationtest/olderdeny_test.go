@@ -25,7 +25,7 @@ var newerKeyDenies = []struct {
 	{"a variable in NotResource", `"NotResource":"BUCKET/${doorward:HomeFolder}/public/*"`, "all", false},
 }
 
-// TestOlderSidecarsSkipADenyThatTestsANewerKey verifies the table in docs/reference/upgrades.md. The keys derive from Session.Subject
+// TestOlderSidecarsSkipADenyThatTestsANewerKey verifies the table in docs/reference/old-releases.md. The keys derive from Session.Subject
 // and User.UUID, which older sidecars skip. The local user has neither field, so declaring them as Restricts would not close the gap.
 func TestOlderSidecarsSkipADenyThatTestsANewerKey(t *testing.T) {
 	tier.CI(t)
