@@ -24,7 +24,7 @@ var Managed = []Builtin{
 		rule{"iam:GetAccountPasswordPolicy", "*"}),
 	managed("administrator", "Every action of IAM, STS, S3 and Doorward itself.",
 		rule{"doorward:* iam:* s3:* sts:*", "*"}),
-	managed("auditor", "Read everything, objects included; change nothing.",
+	managed("auditor", "Read identities, the audit log and objects; change nothing. No access log, export or policy suggestions.",
 		rule{"doorward:Describe* doorward:Get* doorward:List* doorward:ReadAccountAudit doorward:ReadAudit iam:GenerateCredentialReport iam:Get* iam:List* iam:Simulate* s3:Get* s3:List* sts:GetAccessKeyInfo", "*"}),
 	managed("self-service", "Manage one's own access keys, secret key and service accounts.",
 		rule{"doorward:CreateServiceAccount doorward:DeleteServiceAccount doorward:GetServiceAccount doorward:ListServiceAccounts doorward:UpdateServiceAccount " +
