@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"sync"
@@ -44,7 +45,7 @@ func (n *gossiper) gossipLoop(ctx context.Context) error {
 			n.seek(ctx, g)
 			sought = time.Now()
 		case g == nil && n.View().Store().ClusterID != "":
-			if err := n.startGossip(ctx); err != nil && err.Error() != complaint {
+			if err := n.startGossip(ctx); err != nil && !errors.Is(err, gossip.ErrNoPeer) && err.Error() != complaint {
 				complaint = err.Error()
 				n.log.Warn("gossip is off, because its port cannot be opened", "error", err)
 			}
@@ -68,8 +69,14 @@ func (n *gossiper) startGossip(ctx context.Context) error {
 	if err != nil {
 		host = n.mesh.Address()
 	}
+	var peers []string
+	for _, m := range n.raft.Status().Members {
+		if m.ID != n.ID() {
+			peers = append(peers, n.book.Lookup(m.ID, m.Address))
+		}
+	}
 	g, err := gossip.Start(ctx, gossip.Config{
-		ID: n.ID(), Cluster: k.cluster, Address: n.mesh.Address(), Listen: n.cfg.Gossip, Host: host,
+		ID: n.ID(), Cluster: k.cluster, Address: n.mesh.Address(), Listen: n.cfg.Gossip, Host: host, Peers: peers,
 		Keys: k.gossip(now), Carrier: n.cfg.GossipCarrier, Logger: n.log,
 	})
 	if err != nil {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log"
 	"log/slog"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -51,6 +50,8 @@ type Config struct {
 	// Listen is the address to bind, host:port, and Host the name or IP address under
 	// which others reach it.
 	Listen, Host string
+	// Peers are the addresses of the other members, host:port. See [Network].
+	Peers []string
 	// Keys encrypt.
 	Keys Keys
 	// Carrier is where packets come from; nil means UDP and TCP.
@@ -95,7 +96,7 @@ func Start(ctx context.Context, cfg Config) (*Gossip, error) {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	if cfg.Carrier == nil {
-		cfg.Carrier = Network{}
+		cfg.Carrier = Network{Peers: cfg.Peers}
 	}
 	g := &Gossip{cfg: cfg, members: make(map[string]*member)}
 	var err error
@@ -277,45 +278,6 @@ func (told) AckPayload() []byte              { return nil }
 func (told) GetBroadcasts(_, _ int) [][]byte { return nil }
 func (told) LocalState(bool) []byte          { return nil }
 func (told) MergeRemoteState([]byte, bool)   {}
-
-// Network is the carrier of production.
-type Network struct{}
-
-// Open binds UDP and TCP. A host that is a name is looked up.
-func (Network) Open(ctx context.Context, listen, host string, logger *log.Logger) (memberlist.Transport, string, int, error) {
-	bind, port, err := net.SplitHostPort(listen)
-	if err != nil {
-		return nil, "", 0, err
-	}
-	number, err := net.DefaultResolver.LookupPort(ctx, "udp", port)
-	if err != nil {
-		return nil, "", 0, err
-	}
-	if bind, err = lookup(ctx, bind); err != nil {
-		return nil, "", 0, err
-	}
-	ip, err := lookup(ctx, host)
-	if err != nil {
-		return nil, "", 0, err
-	}
-	t, err := memberlist.NewNetTransport(&memberlist.NetTransportConfig{BindAddrs: []string{bind}, BindPort: number, Logger: logger})
-	if err != nil {
-		return nil, "", 0, err
-	}
-	return t, ip, t.GetAutoBindPort(), nil
-}
-
-// lookup returns an IP address of a host, empty for none.
-func lookup(ctx context.Context, host string) (string, error) {
-	if host == "" || net.ParseIP(host) != nil {
-		return host, nil
-	}
-	all, err := net.DefaultResolver.LookupIPAddr(ctx, host)
-	if err != nil {
-		return "", err
-	}
-	return all[0].IP.String(), nil
-}
 
 // lines gives what memberlist logs, "[WARN] memberlist: text", to slog. Nothing of it
 // is an error of the node's.
