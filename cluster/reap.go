@@ -38,12 +38,11 @@ func (n *membership) deadMember(members []raft.Member) string {
 		return ""
 	}
 	heard := n.gossip.Heard()
-	if n.cfg.Gossip != "" && !hearsAnybody(heard, n.ID()) {
-		return "" // blind: nobody could object
-	}
+	isGossipBlocked := n.cfg.Gossip != "" && !hearsAnybody(heard, n.ID())
 	dead := ""
 	for _, m := range members {
 		switch {
+		case isGossipBlocked && !n.isAddressReused(m, members): // other nodes may still reach it
 		case m.ID == n.ID() || !n.isDead(m, heard[m.ID], n.maxSilence(m, members)):
 		case !m.Voter:
 			return m.ID
@@ -54,15 +53,23 @@ func (n *membership) deadMember(members []raft.Member) string {
 	return dead
 }
 
-// maxSilence returns how long a member can be silent before it is removed. A member cannot return while a new member, which waits for a
-// vote, has its address. A voter at that address proves nothing, because two voters may have exchanged their addresses.
+// maxSilence returns how long a member can be silent before it is removed.
 func (n *membership) maxSilence(m raft.Member, members []raft.Member) time.Duration {
-	for _, other := range members {
-		if h := n.health.get(other.ID); other.ID != m.ID && other.Address == m.Address && !other.Voter && h.stableFor(n.cfg.Stable) {
-			return min(n.cfg.Stable, n.cfg.RemoveDeadAfter)
-		}
+	if n.isAddressReused(m, members) {
+		return min(n.cfg.Stable, n.cfg.RemoveDeadAfter)
 	}
 	return n.cfg.RemoveDeadAfter
+}
+
+// isAddressReused reports whether a stable nonvoter has the address of m, which therefore cannot return. A voter at that address
+// proves nothing, because two voters may have exchanged their addresses.
+func (n *membership) isAddressReused(m raft.Member, members []raft.Member) bool {
+	for _, other := range members {
+		if h := n.health.get(other.ID); other.ID != m.ID && other.Address == m.Address && !other.Voter && h.stableFor(n.cfg.Stable) {
+			return true
+		}
+	}
+	return false
 }
 
 // isDead reports whether a member has been silent to the log and to questions of this

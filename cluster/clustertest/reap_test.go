@@ -195,12 +195,17 @@ func TestNobodyIsRemovedWhenRemovalIsOff(t *testing.T) {
 
 func TestAReplacedVoterIsRemovedOnceItsSuccessorIsStable(t *testing.T) {
 	t.Parallel()
-	for _, limit := range []time.Duration{72 * time.Hour, 0} {
+	for _, row := range []struct {
+		limit  time.Duration
+		isMute bool
+	}{{72 * time.Hour, false}, {0, false}, {72 * time.Hour, true}, {0, true}} {
+		limit := row.limit
 		in(t, 3, func(c *cluster.Config) {
 			Gossiping(c)
 			c.RemoveDeadAfter = limit
 		}, func(t *testing.T, w *World) {
 			w.awaitGossip()
+			w.MuteGossip(row.isMute)
 			w.settle()
 			n := w.Follower()
 			former := n.ID()
@@ -210,7 +215,7 @@ func TestAReplacedVoterIsRemovedOnceItsSuccessorIsStable(t *testing.T) {
 			time.Sleep(time.Minute)
 			members := w.Leader().Status().Log.Members
 			if isKept := slices.ContainsFunc(members, func(m raft.Member) bool { return m.ID == former }); isKept != (limit == 0) {
-				t.Errorf("with the limit %v, the members are %v", limit, members)
+				t.Errorf("with %+v, the members are %v", row, members)
 			}
 			if limit == 0 {
 				_ = w.Leader().Change(t.Context(), peer.Change{Op: peer.Remove, ID: former}) // AwaitVoters reports a failure
