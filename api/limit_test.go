@@ -1,6 +1,9 @@
 package api
 
 import (
+	"net/http"
+	"net/netip"
+	"strings"
 	"testing"
 	"time"
 
@@ -45,4 +48,30 @@ func TestASourceThatAsksTooOftenIsToldToWait(t *testing.T) {
 	w.pass(time.Second)
 	w.must(w.root, "ListUsers")
 	w.want(w.call(w.root, "ListUsers"), 429, "Throttling")
+}
+
+func TestALimitNamesTheAddressOrTheNetwork(t *testing.T) {
+	t.Parallel()
+	for source, want := range map[string]string{"192.0.2.7": "from your address.", "2001:db8::1": "from your network."} {
+		w := newWorldAs(t, call.Config{
+			Limits:         call.Limits{Requests: 1, Burst: 4, Lockout: lockout.Config{Attempts: 1}},
+			Directories:    inFirst(people{}),
+			TrustedProxies: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")},
+		})
+		w.sent = http.Header{"X-Forwarded-For": {source}}
+		guess := credentials{w.root.id, "guess", ""}
+		signIn := func() answer {
+			return w.call(credentials{}, "AssumeRoleWithLDAPIdentity", "LDAPUsername", "ann", "LDAPPassword", "guess")
+		}
+		w.call(guess, "GetCallerIdentity")
+		signIn()
+		for cause, a := range map[string]answer{"wrong signature": w.call(guess, "GetCallerIdentity"), "wrong passwords": signIn()} {
+			if !strings.Contains(a.message, cause) || !strings.Contains(a.message, want) {
+				t.Errorf("%s gets %q, want %q and %q", source, a.message, cause, want)
+			}
+		}
+		if a := signIn(); a.status != http.StatusTooManyRequests || !strings.Contains(a.message, want) {
+			t.Errorf("%s gets %d %q, want 429 and %q", source, a.status, a.message, want)
+		}
+	}
 }

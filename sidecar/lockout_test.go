@@ -3,6 +3,7 @@ package sidecar
 import (
 	"context"
 	"net/netip"
+	"strings"
 	"testing"
 	"time"
 
@@ -55,5 +56,28 @@ func TestAKeyIsLockedForWhoGuessesItsSecretAndForNobodyElse(t *testing.T) {
 	w.pass(time.Minute)
 	if got := ask(false, "192.0.2.7"); got != "" {
 		t.Errorf("after the lock: %q", got)
+	}
+}
+
+func TestALockoutNamesTheAddressOrTheNetwork(t *testing.T) {
+	t.Parallel()
+	w := newLockingWorld(t)
+	for _, row := range []struct{ guesser, owner, want string }{
+		{"192.0.2.7", "192.0.2.7", "from your address."},
+		{"::ffff:192.0.2.8", "::ffff:192.0.2.8", "from your address."},
+		{"2001:db8::1", "2001:db8::2", "from your network."},
+	} {
+		var d Decision
+		for range 3 {
+			q := w.signed(guessedKey, "GET", "/bucket/x")
+			q.Remote = netip.MustParseAddr(row.guesser)
+			w.auth.Authorize(t.Context(), q, &d)
+		}
+		q := w.signed(cred("AKIAALICE"), "GET", "/bucket/x")
+		q.Remote = netip.MustParseAddr(row.owner)
+		w.auth.Authorize(t.Context(), q, &d)
+		if !strings.Contains(d.Message(), row.want) {
+			t.Errorf("%s gets %q, want %q", row.owner, d.Message(), row.want)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package sidecar
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -56,7 +57,7 @@ func TestAPreflightDoesNotHelpToGuessASecret(t *testing.T) {
 		w.want(w.ask(w.auth, guessedKey, "OPTIONS", "/bucket/x"), iam.SignatureDoesNotMatch)
 		w.askPresigned(guessedKey, "PUT", "OPTIONS")
 	}
-	if d := w.ask(w.auth, cred("AKIAALICE"), "GET", "/bucket/x"); d.Refusal != lockedOut {
+	if d := w.ask(w.auth, cred("AKIAALICE"), "GET", "/bucket/x"); !strings.HasPrefix(d.Message(), "Too many requests with a wrong signature") {
 		t.Errorf("the key is not locked: %q", d.Message())
 	}
 }

@@ -30,7 +30,8 @@ func (c *Request) LimitGuesses(name string, authenticate func() error) error {
 	}
 	defer leave()
 	if until, isLocked := c.Node.Lockout.Locked(name, c.Peer(), c.Node.Now()); isLocked {
-		return iam.Errorf(iam.AccessDenied, "Too many wrong passwords for this user name came from your address. Try again after %s.", until.UTC().Format(time.RFC3339))
+		return iam.Errorf(iam.AccessDenied, "Too many wrong passwords for this user name came from your %s. Try again after %s.",
+			lockout.DescribeSite(c.Peer()), until.UTC().Format(time.RFC3339))
 	}
 	err = authenticate()
 	if errors.Is(err, ldap.ErrRefused) && c.Node.Lockout.Wrong(name, c.Peer(), c.Node.Now()) {

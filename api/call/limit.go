@@ -78,7 +78,7 @@ func (c *Request) Throttled() error {
 	if c.Node.limiter.allow(c.Peer(), c.Now.Go()) {
 		return nil
 	}
-	return iam.Errorf(form.Throttling, "Rate exceeded: more than %d calls per second came from your address.", c.Node.Limits.Requests)
+	return iam.Errorf(form.Throttling, "Rate exceeded: more than %d calls per second came from your %s.", c.Node.Limits.Requests, lockout.DescribeSite(c.Peer()))
 }
 
 // LockedOut refuses an access key for a source that sent too many wrong signatures of
@@ -88,8 +88,8 @@ func (c *Request) LockedOut(key iam.AccessKeyID) error {
 	if !locked {
 		return nil
 	}
-	return iam.Errorf(iam.AccessDenied, "Too many requests with a wrong signature for this access key came from your address. Try again after %s.",
-		until.UTC().Format(time.RFC3339))
+	return iam.Errorf(iam.AccessDenied, "Too many requests with a wrong signature for this access key came from your %s. Try again after %s.",
+		lockout.DescribeSite(c.Peer()), until.UTC().Format(time.RFC3339))
 }
 
 // wrong counts a wrong signature.

@@ -172,6 +172,14 @@ func (t *Table) shard(p pair) *shard {
 
 func pairOf(key string, source netip.Addr) pair { return pair{key, Site(source)} }
 
+// DescribeSite returns the noun for the [Site] of an address in a message.
+func DescribeSite(source netip.Addr) string {
+	if source.Unmap().Is6() {
+		return "network"
+	}
+	return "address"
+}
+
 // Site is what counts as one source: an IPv4 address, or the /64 of an IPv6 address,
 // which is one site; the zero Prefix for no address.
 func Site(source netip.Addr) netip.Prefix {
