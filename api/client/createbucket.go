@@ -58,7 +58,8 @@ func (c *Client) sendToS3(ctx context.Context, method, target, s3Region, body st
 	}
 	rejected := &Error{Status: answer.StatusCode}
 	if !rejected.readXML(content) {
-		rejected.Code, rejected.Message = iam.Code(fmt.Sprint("S3Status", answer.StatusCode)), origin(request.URL)+" did not send an S3 response; check the address"
+		rejected.Code = iam.Code(fmt.Sprint("S3Status", answer.StatusCode))
+		rejected.Message = origin(request.URL) + " did not send an S3 response; check the address" + c.describeProxy(request)
 	}
 	if answer.StatusCode >= 500 {
 		return &Unavailable{Endpoint: origin(request.URL), Cause: rejected}

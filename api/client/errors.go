@@ -79,7 +79,7 @@ func (c *Client) refusal(answer *http.Response, body []byte) error {
 	s3 := refused.RequestID == "" && answer.Header.Get("X-Amz-Request-Id") != "" // IAM and STS spell it otherwise
 	if s3 || !refused.readXML(body) && !refused.readJSON(body) {
 		refused.Code = iam.Code(fmt.Sprintf("HTTP%d", answer.StatusCode))
-		refused.Message = "the response is not from a Doorward store; check the endpoint"
+		refused.Message = "the response is not from a Doorward store; check the endpoint" + c.describeProxy(answer.Request)
 	}
 	refused.Reason = cmp.Or(iam.Reason(answer.Header.Get(iam.ReasonHeader)), released.ReasonOf(refused.Code, refused.Message))
 	refused.Date, _ = http.ParseTime(answer.Header.Get("Date"))

@@ -40,7 +40,7 @@ func (c *Client) SaveSnapshot(ctx context.Context, w io.Writer, stale bool) erro
 	defer late.Stop()
 	answer, err := unbounded.Do(request)
 	if err != nil {
-		return cmp.Or(context.Cause(ctx), error(&Unavailable{Endpoint: c.Endpoint(), Cause: causeOf(err)}))
+		return cmp.Or(context.Cause(ctx), error(&Unavailable{Endpoint: c.Endpoint(), Cause: fmt.Errorf("%w%s", causeOf(err), c.describeProxy(request))}))
 	}
 	defer answer.Body.Close()
 	body := idleReader{answer.Body, late, limit}

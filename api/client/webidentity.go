@@ -47,7 +47,7 @@ func postForm(ctx context.Context, endpoint string, values url.Values) (status i
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	response, err := http.DefaultTransport.RoundTrip(request)
 	if err != nil {
-		return 0, nil, err
+		return 0, nil, fmt.Errorf("%w%s", err, describeProxy(request))
 	}
 	defer response.Body.Close()
 	body, err = io.ReadAll(io.LimitReader(response.Body, 1<<20))
