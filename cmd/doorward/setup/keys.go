@@ -3,13 +3,12 @@ package setup
 import (
 	"bytes"
 	"cmp"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 
-	"github.com/doorward/doorward/internal/textfile"
+	"github.com/doorward/doorward/internal/textfile/pemfile"
 )
 
 // planCertificate installs the certificate, its key and its CA. The service reads the copies, because it may have no
@@ -24,11 +23,14 @@ func (p *planner) planCertificate() error {
 	case o.CertificateFile != "":
 		certificate := p.readCertificates("--tls-certificate", o.CertificateFile)
 		p.tree.err = certificateQuestion.blame(p.tree.err)
-		p.planPair(certificate, p.readInput("--tls-key", o.KeyFile))
+		key := p.readPEM("--tls-key", o.KeyFile)
 		p.tree.err = keyQuestion.blame(p.tree.err)
+		certificate = completeChain(certificate, p.readBundle())
+		p.tree.err = caQuestion.blame(p.tree.err)
+		p.planPair(certificate, key)
 	}
 	if o.CAFile != "" {
-		p.CA = p.planCopies(settingsDir+"ca", file{path: ".crt", content: p.readCertificates("--ca-bundle", o.CAFile)}) + ".crt"
+		p.CA = p.planCopies(settingsDir+"ca", file{path: ".crt", content: p.readBundle()}) + ".crt"
 		p.tree.err = caQuestion.blame(p.tree.err)
 	}
 	return nil
@@ -62,18 +64,28 @@ func (p *planner) planPair(certificate, key []byte) {
 	}
 }
 
+// readPEM reads a file as the services do.
+func (p *planner) readPEM(flag, path string) []byte {
+	text, err := pemfile.Parse(path, p.readInput(flag, path))
+	p.tree.err = cmp.Or(p.tree.err, err)
+	return text
+}
+
 // readCertificates omits all other blocks of a PEM file. The copy is public, and the original may include its key.
-func (p *planner) readCertificates(flag, path string) (certificates []byte) {
-	text, _ := textfile.Decode(p.readInput(flag, path)) // a file without certificates is rejected below
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "CERTIFICATE" {
-			certificates = append(certificates, pem.EncodeToMemory(block)...)
-		}
-	}
+func (p *planner) readCertificates(flag, path string) []byte {
+	certificates := encodeCertificates(decodeCertificates(p.readPEM(flag, path)))
 	if certificates == nil && p.tree.err == nil {
 		p.tree.err = fmt.Errorf("%s: %s contains no certificate in PEM form", flag, path)
 	}
 	return certificates
+}
+
+// readBundle returns the CA bundle that the host has after the run, or nil if it has none.
+func (p *planner) readBundle() []byte {
+	if path := cmp.Or(p.options.CAFile, p.CA); path != "" {
+		return p.readCertificates("--ca-bundle", path)
+	}
+	return nil
 }
 
 // planCopies adds files whose paths are suffixes. It returns their common prefix: the first of base, base-2 and so on

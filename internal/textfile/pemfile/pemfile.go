@@ -34,6 +34,11 @@ func Read(name string) ([]byte, error) {
 	if len(raw) > maxFile {
 		return nil, fmt.Errorf("%s has more than %d bytes, too many for certificates or a key: check the path", name, maxFile)
 	}
+	return Parse(name, raw)
+}
+
+// Parse is [Read] for the content of a file.
+func Parse(name string, raw []byte) ([]byte, error) {
 	if err := checkBinaryFormat(name, raw); err != nil {
 		return nil, err
 	}
