@@ -36,8 +36,9 @@ const (
 
 var errNoAdministrator = errors.New("this host has no valid access key for the store: export an administrator's key as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 
+// newClient returns a client that connects directly, as the services do.
 func (r *run) newClient(endpoint string, key client.Credentials) (*client.Client, error) {
-	config := client.Config{Endpoint: endpoint, Credentials: key, Timeout: callTimeout, UserAgent: r.UserAgent}
+	config := client.Config{Endpoint: endpoint, Credentials: key, Timeout: callTimeout, UserAgent: r.UserAgent, IgnoresProxy: true}
 	if !strings.Contains(endpoint, "#") { // otherwise the endpoint pins its certificate
 		config.CABundle = r.CA
 	}

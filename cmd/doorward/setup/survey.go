@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"slices"
@@ -27,7 +28,7 @@ func (r *run) surveyStorage(ctx context.Context) error {
 		return fmt.Errorf("list the recorded buckets: %w", err)
 	}
 	input, _ := json.Marshal(assigned) // cannot fail: it has only strings
-	output, err := readOutputAs(ctx, serviceOwner, string(input), "gateway", "survey", gatewayFile)
+	output, err := readOutputAs(ctx, io.Discard, serviceOwner, string(input), "gateway", "survey", gatewayFile)
 	if err != nil {
 		return fmt.Errorf("%s: %w", gatewayFile, err)
 	}

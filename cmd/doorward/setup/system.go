@@ -1,9 +1,11 @@
 package setup
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -19,30 +21,46 @@ import (
 // execute runs a program with the given standard input. The error includes the program's output. The program gets none
 // of the caller's variables, which could override settings.
 func execute(ctx context.Context, input, name string, args ...string) error {
-	output, err := readOutput(ctx, input, name, args...)
+	output, err := readOutput(ctx, io.Discard, input, name, args...)
 	if err != nil {
 		return fmt.Errorf("%s %s: %w\n%s", name, strings.Join(args, " "), err, output)
 	}
 	return nil
 }
 
-func readOutput(ctx context.Context, input, name string, args ...string) (string, error) {
+func readOutput(ctx context.Context, log io.Writer, input, name string, args ...string) (string, error) {
 	command := exec.CommandContext(ctx, name, args...)
 	command.Dir = "/"
 	command.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin"}
 	command.Stdin = strings.NewReader(input)
-	output, err := command.CombinedOutput()
-	return strings.TrimSpace(string(output)), err
+	output := &outputBuffer{log: log}
+	command.Stdout, command.Stderr = output, output
+	err := command.Run()
+	return strings.TrimSpace(string(output.text)), err
+}
+
+// outputBuffer collects the output of a program, and copies its log messages to log while it runs.
+type outputBuffer struct {
+	log  io.Writer
+	text []byte
+}
+
+func (b *outputBuffer) Write(text []byte) (int, error) {
+	if bytes.HasPrefix(text, []byte("time=")) {
+		_, _ = b.log.Write(text) // the program must not fail for it
+	}
+	b.text = append(b.text, text...)
+	return len(text), nil
 }
 
 // executeAs runs a command of doorward as a system user.
 func executeAs(ctx context.Context, owner, input string, args ...string) error {
-	_, err := readOutputAs(ctx, owner, input, args...)
+	_, err := readOutputAs(ctx, io.Discard, owner, input, args...)
 	return err
 }
 
-func readOutputAs(ctx context.Context, owner, input string, args ...string) (string, error) {
-	output, err := readOutput(ctx, input, "/sbin/runuser", append([]string{"-u", owner, "--", program}, args...)...)
+func readOutputAs(ctx context.Context, log io.Writer, owner, input string, args ...string) (string, error) {
+	output, err := readOutput(ctx, log, input, "/sbin/runuser", append([]string{"-u", owner, "--", program}, args...)...)
 	if err != nil && output != "" {
 		return "", errors.New(strings.TrimPrefix(output, "doorward: "))
 	}
@@ -55,14 +73,14 @@ func systemctl(ctx context.Context, args ...string) error {
 
 // isRunning reports whether a unit has a process, which may still be starting.
 func isRunning(ctx context.Context, unit string) bool {
-	pid, err := readOutput(ctx, "", "systemctl", "show", "--value", "--property", "MainPID", unit)
+	pid, err := readOutput(ctx, io.Discard, "", "systemctl", "show", "--value", "--property", "MainPID", unit)
 	return err == nil && pid != "0"
 }
 
 // describeFailure adds the last log messages of a unit to an error.
 func describeFailure(ctx context.Context, unit string, err error) error {
-	_, _ = readOutput(ctx, "", "journalctl", "--sync") // without it, the last message may be missing
-	log, _ := readOutput(ctx, "", "journalctl", "--unit", unit, "--lines", "8", "--output", "cat", "--no-pager")
+	_, _ = readOutput(ctx, io.Discard, "", "journalctl", "--sync") // without it, the last message may be missing
+	log, _ := readOutput(ctx, io.Discard, "", "journalctl", "--unit", unit, "--lines", "8", "--output", "cat", "--no-pager")
 	return fmt.Errorf("%w\nThe log of %s ends with:\n%s", err, unit, log)
 }
 

@@ -1,11 +1,15 @@
 package setup
 
 import (
+	"bufio"
+	"context"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"os/user"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -46,4 +50,23 @@ func TestSettingsKeepTheirModeAndTheirLink(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantFile(t, path, "second", 0o640)
+}
+
+func TestTheLogOfAWaitingProgramIsShownAtOnce(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	shown, log := io.Pipe()
+	go func() {
+		_, err := readOutput(ctx, log, "", "sh", "-c", "echo time=now msg=waiting >&2; exec sleep 60")
+		log.CloseWithError(err)
+	}()
+	line, err := bufio.NewReader(shown).ReadString('\n')
+	stop()
+	if _, ending := io.ReadAll(shown); line != "time=now msg=waiting\n" || ending == nil {
+		t.Errorf("got %q (%v), and the program ended with %v", line, err, ending)
+	}
+
+	var other strings.Builder
+	if output, err := readOutput(t.Context(), &other, "", "echo", "done"); output != "done" || other.Len() > 0 {
+		t.Errorf("the output is %q (%v), and the log %q", output, err, &other)
+	}
 }

@@ -66,7 +66,7 @@ func (r *run) startNode(ctx context.Context) error {
 		if r.options.Token != "" {
 			args = append(args, "--token-file", "-")
 		}
-		if err := executeAs(ctx, serviceOwner, r.options.Token, append(append(args, "--"), r.Join...)...); err != nil {
+		if _, err := readOutputAs(ctx, r.Err, serviceOwner, r.options.Token, append(append(args, "--"), r.Join...)...); err != nil {
 			return errors.Join(fmt.Errorf("cannot join the store: %w", err), r.removeRejectedKey(err))
 		}
 	}
