@@ -2,8 +2,10 @@
 # directory as /run/test. The script itself runs on a further host, lb, which has nginx, the S3
 # server and the clients. $1 is an empty directory, and $2 an empty control group.
 machines=$1 cgroup=$2
-declare -A address=([store-1]=10.0.0.11 [store-2]=10.0.0.12 [store-3]=10.0.0.13 [s3-1]=10.0.0.21 [s3-2]=10.0.0.22) init
-office=10.0.0.100 outside=10.0.0.200
+# A script can first set subnet to an IPv6 prefix, such as fd00::, and mask to '64 nodad'.
+: "${subnet:=10.0.0.}" "${mask:=24}"
+declare -A address=([store-1]=${subnet}11 [store-2]=${subnet}12 [store-3]=${subnet}13 [s3-1]=${subnet}21 [s3-2]=${subnet}22) init
+office=${subnet}100 outside=${subnet}200
 
 # eventually COMMAND... waits until a command succeeds.
 eventually() {
@@ -64,7 +66,7 @@ boot() {
 	ip link set "$1" master lan up
 	nsenter -t "${init[$1]}" -a sh -c 'cp /run/test/functions /root; cp /run/test/functions /root/shell'
 	on "$1" "echo $1 >/proc/sys/kernel/hostname; cp /run/test/hosts /etc/hosts
-		ip link set lo up; ip address add ${address[$1]}/24 dev eth0; ip link set eth0 up"
+		ip link set lo up; ip address add dev eth0 ${address[$1]}/$mask; ip link set eth0 up"
 }
 
 cat >functions <<'END'
@@ -72,12 +74,12 @@ scp() { [ "$1" != -p ] || shift; local to=/run/test/mail/${*: -1}; mkdir -p "${t
 END
 {
 	echo '127.0.0.1 localhost'
-	echo '10.0.0.10 lb s3.example.org s3.internal'
+	echo "${subnet}10 lb s3.example.org s3.internal"
 	for host in "${!address[@]}"; do echo "${address[$host]} $host"; done
 } >hosts
 ip link set lo up
 ip link add lan type bridge
-for own in 10.0.0.10 $office $outside; do ip address add "$own/24" dev lan; done
+for own in ${subnet}10 $office $outside; do ip address add dev lan $own/$mask; done
 ip link set lan up
 
 # The package is decompressed once, instead of on each host.
