@@ -34,9 +34,7 @@ func findChain(file, bundle []byte) []*x509.Certificate {
 	if err != nil {
 		return nil
 	}
-	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool()}
-	options.Roots.AppendCertsFromPEM(bytes.ReplaceAll(bundle, pem.EncodeToMemory(block), nil)) // the leaf would be its own chain
-	options.Intermediates.AppendCertsFromPEM(slices.Concat(file, bundle))
+	options := x509.VerifyOptions{Roots: newPool(bundle, leaf), Intermediates: newPool(slices.Concat(file, bundle), leaf)}
 	chains, err := leaf.Verify(options)
 	if err != nil {
 		return nil
@@ -48,6 +46,17 @@ func findChain(file, bundle []byte) []*x509.Certificate {
 		}
 	}
 	return chains[len(chains)-1]
+}
+
+// newPool omits the leaf, which would otherwise be a chain by itself.
+func newPool(text []byte, leaf *x509.Certificate) *x509.CertPool {
+	pool := x509.NewCertPool()
+	for _, raw := range decodeCertificates(text) {
+		if c, err := x509.ParseCertificate(raw); err == nil && !c.Equal(leaf) {
+			pool.AddCert(c)
+		}
+	}
+	return pool
 }
 
 func isRoot(c *x509.Certificate) bool { return bytes.Equal(c.RawSubject, c.RawIssuer) }
