@@ -120,6 +120,13 @@ func (s *Server) runMinIO(c *call.Call, to *minio.Call, query url.Values, body [
 	if err != nil {
 		return nil, err
 	}
+	if partial, ok := answer.(minio.Partial); ok {
+		if err := t.Commit(c, call.Options{}); err != nil {
+			return nil, err
+		}
+		c.IsComplete = true
+		return nil, partial.Err
+	}
 	text, err := s.encodeForMinIO(c, to, answer)
 	if err != nil {
 		return nil, err

@@ -155,6 +155,7 @@ func (l *list) header(r sheet.Row, rows []sheet.Row) error {
 	case !named:
 		return fmt.Errorf("line %d: the column of user names is missing: give it the title name", r.Line)
 	}
+	ignoreDirectoryColumns(r, rows, columns)
 	if err := checkTitlesDiffer(r, columns); err != nil {
 		return err
 	}

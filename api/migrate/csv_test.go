@@ -137,7 +137,7 @@ func TestWhoIsDisabledStaysDisabled(t *testing.T) {
 
 // TestNobodyComesBackToLife whom one of several columns bars, or whose account ends.
 func TestNobodyComesBackToLife(t *testing.T) {
-	got, err := CSV([]byte("Name,SamAccountName,Enabled,LockedOut\n"), none)
+	got, err := CSV([]byte("Login,SamAccountName,Enabled,LockedOut\nann,bob,True,False\n"), none)
 	if err == nil {
 		t.Errorf("two names are one: %+v", got)
 	}

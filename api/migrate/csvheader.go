@@ -49,6 +49,23 @@ func (l *list) checkAbove(header sheet.Header) error {
 	return nil
 }
 
+// ignoreDirectoryColumns marks two columns of directory exports as unknown: Name beside SamAccountName, which is the full name,
+// and state beside accountEnabled or Enabled, which is part of the address unless it has the words of a status.
+func ignoreDirectoryColumns(header sheet.Row, rows []sheet.Row, columns []string) {
+	has := func(title string) bool {
+		return slices.ContainsFunc(header.Cells, func(cell string) bool { return sheet.Name(cell) == title })
+	}
+	for i, cell := range header.Cells {
+		isOklahoma := func(r sheet.Row) bool { return sheet.Name(r.Cell(i)) == "ok" }
+		switch title := sheet.Name(cell); {
+		case title == "name" && has("samaccountname"):
+			columns[i] = ""
+		case title == "state" && (has("accountenabled") || has("enabled")) && !hasStates(slices.DeleteFunc(slices.Clone(rows), isOklahoma), i):
+			columns[i] = ""
+		}
+	}
+}
+
 // checkTitlesDiffer rejects two columns for one tag, or for the name. Other duplicates are found by their meaning.
 func checkTitlesDiffer(header sheet.Row, columns []string) error {
 	seen := map[string]string{}

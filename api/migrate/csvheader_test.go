@@ -106,6 +106,42 @@ func TestDisabledUsersStayDisabled(t *testing.T) {
 	}
 }
 
+func TestDefaultExportsOfDirectories(t *testing.T) {
+	for name, row := range map[string]struct{ text, users, unknown string }{
+		"Name before SamAccountName":  {"Enabled,Name,SamAccountName\nTrue,Ann Lee,ann\nFalse,Robert,bob", "ann: !bob:", "Name"},
+		"Name after SamAccountName":   {"sAMAccountName,name\nann,Anna", "ann:", "name"},
+		"the type line of PowerShell": {"#TYPE Microsoft.ActiveDirectory.Management.ADUser\nName,SamAccountName\nAnn Lee,ann", "ann:", "Name"},
+		"the state of an address":     {"upn,accountEnabled,state\nann,True,WA\nbob,False,", "ann: !bob:", "state"},
+		"Oklahoma":                    {"upn,state,accountEnabled\nann,WA,True\nbob,OK,False", "ann: !bob:", "state"},
+		"no addresses":                {"upn,accountEnabled,state\nann,True,", "ann:", "state"},
+		"State beside Enabled":        {"SamAccountName,Enabled,State\nann,False,Bayern", "!ann:", "State"},
+		"Name beside a principal":     {"Name,UserPrincipalName\nann,ann@example.org", "ann:", "UserPrincipalName"},
+		"state alone":                 {"name,state\nann,ok\nbob,suspended", "ann: !bob:", ""},
+		"state beside another column": {"name,state,userAccountControl\nann,ok,512\nbob,ok,514", "ann: !bob:", ""},
+	} {
+		users, result, err := summarize(row.text)
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		unknown := ""
+		for _, f := range result.Findings {
+			if f.Unsupported {
+				unknown += f.Name
+			}
+		}
+		if users != row.users || unknown != row.unknown {
+			t.Errorf("%s: users %q, unknown columns %q", name, users, unknown)
+		}
+	}
+	for _, states := range [][2]string{{"WA", "Suspended"}, {"ok", "locked"}, {"yes", "no"}, {"active", ""}} {
+		users, _, err := summarize("upn,accountEnabled,state\nann,True," + states[0] + "\nbob,True," + states[1])
+		if err == nil || !strings.Contains(err.Error(), "both mark disabled users") {
+			t.Errorf("the states %q: %q, %v", states, users, err)
+		}
+	}
+}
+
 func TestValuesThatMeanNoExpiration(t *testing.T) {
 	for value, never := range map[string]bool{
 		"9223372036854775807": true, "9223372036854770000": true, "9.22337E+18": true, "9,22E+18": true, "'9223372036854775807": true, "0": true, "-1": true,

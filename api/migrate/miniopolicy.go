@@ -40,7 +40,7 @@ var foreign = []string{"admin", "doorward", "iam", "kms", "sts"}
 
 // minioPolicy makes an identity policy of ours of one of MinIO's, which is about S3 alone,
 // however its statements are written. Actions of MinIO's own administration are dropped,
-// which takes no right to data away and none on; a pattern that fits more than S3 is cut
+// except a Deny on creating service accounts; a pattern that fits more than S3 is cut
 // to S3; and what NotAction leaves over is S3's too. A document without a version speaks
 // the newest language. Whatever else does not parse is an error: half a policy is none.
 // The document is empty if nothing is left.
@@ -63,11 +63,20 @@ func convertMinIOPolicy(src []byte, kind policy.Kind) (document string, notes []
 	var kept []statement
 	dropped, added := map[string]bool{}, map[string]bool{}
 	for n, st := range in.Statement {
-		if !st.onlyS3(dropped) {
-			continue
-		}
 		if len(st.Condition) > 0 && string(bytes.TrimSpace(st.Condition)) == "{}" {
 			st.Condition = nil
+		}
+		if kind == policy.Identity && st.deniesServiceAccounts() { // a service account cannot create another one
+			deny := statement{Effect: "Deny", Action: oneOrMany{createServiceAccount}, Resource: oneOrMany{"*"}, Condition: st.Condition}
+			if err := ownWords(deny); err != nil {
+				notes = append(notes, fmt.Sprintf("statement %d no longer denies creating service accounts, because %v: deny %s instead", n+1, err, createServiceAccount))
+			} else {
+				kept = append(kept, deny)
+				notes = append(notes, fmt.Sprintf("statement %d now denies %s, which also forbids links", n+1, createServiceAccount))
+			}
+		}
+		if !st.onlyS3(dropped) {
+			continue
 		}
 		if err := ownWords(st); err != nil {
 			return "", nil, fmt.Errorf("statement %d: %w", n+1, err)
@@ -107,6 +116,15 @@ func convertMinIOPolicy(src []byte, kind policy.Kind) (document string, notes []
 		return "", nil, err
 	}
 	return string(out), notes, nil
+}
+
+const createServiceAccount = "doorward:CreateServiceAccount"
+
+// deniesServiceAccounts reports whether a statement denies admin:CreateServiceAccount by a pattern that begins with "admin:".
+func (st *statement) deniesServiceAccounts() bool {
+	return st.Effect == "Deny" && slices.ContainsFunc(st.Action, func(pattern string) bool {
+		return strings.HasPrefix(pattern, "admin:") && matchesAction(oneOrMany{pattern}, "admin:CreateServiceAccount")
+	})
 }
 
 // Tidy returns a policy that MinIO or RustFS takes in a form that is valid here, and means the same: they also take an empty ID

@@ -78,10 +78,14 @@ func matchesAction(patterns oneOrMany, action string) bool {
 	})
 }
 
+func (st *statement) coversAction(action string) bool {
+	return matchesAction(st.Action, action) || len(st.NotAction) > 0 && !matchesAction(st.NotAction, action)
+}
+
 // bucketActions returns the actions on a bucket that the statement covers.
 func (st *statement) bucketActions() (names oneOrMany) {
 	for _, a := range policy.S3Actions {
-		if a.Level == policy.OnBucket && (matchesAction(st.Action, a.Name) || len(st.NotAction) > 0 && !matchesAction(st.NotAction, a.Name)) {
+		if a.Level == policy.OnBucket && st.coversAction(a.Name) {
 			names = append(names, a.Name)
 		}
 	}

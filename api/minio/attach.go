@@ -2,6 +2,7 @@ package minio
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/doorward/doorward/iam"
 )
@@ -39,44 +40,71 @@ func (h *holder) policiesNamed(name string) (all []iam.ARN) {
 	return all
 }
 
+var errAlreadyApplied = iam.Errorf(alreadyApplied, "The policies are already attached or detached.")
+
 func attach(r *Request) (any, error) {
-	changed, err := r.changeAttachments("Attach")
+	kind, name, policies, err := r.decodeAttachments()
+	if err != nil {
+		return nil, err
+	}
+	changed, err := r.applyAttachments("Attach", kind, name, policies)
+	if err != nil {
+		return nil, err
+	}
+	if len(changed) == 0 {
+		return nil, errAlreadyApplied
+	}
 	return struct {
 		Attached []string `json:"policiesAttached"`
 		Updated  string   `json:"updatedAt"`
-	}{changed, now()}, err
+	}{changed, now()}, nil
 }
 
 func detach(r *Request) (any, error) {
-	changed, err := r.changeAttachments("Detach")
+	kind, name, policies, err := r.decodeAttachments()
+	if err != nil {
+		return nil, err
+	}
+	changed, err := r.applyAttachments("Detach", kind, name, policies)
+	if err != nil {
+		return nil, err
+	}
+	renamed, retained, err := r.detachRenamed(kind, name, policies)
+	if err != nil {
+		return nil, err
+	}
+	if len(retained) > 0 {
+		return Partial{iam.Errorf(iam.InvalidInput, "%s still has the imported policy %s, because it has a Deny, and detaching it can grant access. "+
+			"To detach it, use that name. The other policies are detached.", name, strings.Join(retained, " and "))}, nil
+	}
+	changed = append(changed, without(renamed, changed)...)
+	if len(changed) == 0 {
+		return nil, errAlreadyApplied
+	}
 	return struct {
 		Detached []string `json:"policiesDetached"`
 		Updated  string   `json:"updatedAt"`
-	}{changed, now()}, err
+	}{changed, now()}, nil
 }
 
-// changeAttachments attaches or detaches the policies of a request, and returns those that changed.
-// It rejects a request that changes nothing.
-func (r *Request) changeAttachments(verb string) (changed []string, err error) {
+// decodeAttachments returns the user or group and the policies that a request names.
+func (r *Request) decodeAttachments() (kind, name string, policies []string, err error) {
 	var in struct {
 		Policies []string `json:"policies"`
 		User     string   `json:"user"`
 		Group    string   `json:"group"`
 	}
 	if err := r.decode(&in); err != nil {
-		return nil, err
+		return "", "", nil, err
 	}
-	kind, name := "User", in.User
+	kind, name = "User", in.User
 	if in.Group != "" {
 		kind, name = "Group", in.Group
 	}
 	if in.User != "" && in.Group != "" || name == "" || len(in.Policies) == 0 {
-		return nil, iam.Errorf(iam.InvalidInput, "Specify at least one policy, and either a user or a group.")
+		return "", "", nil, iam.Errorf(iam.InvalidInput, "Specify at least one policy, and either a user or a group.")
 	}
-	if changed, err = r.applyAttachments(verb, kind, name, in.Policies); err == nil && len(changed) == 0 {
-		err = iam.Errorf(alreadyApplied, "The policies are already attached or detached.")
-	}
-	return changed, err
+	return kind, name, in.Policies, nil
 }
 
 // applyAttachments attaches or detaches policies by name and returns those that changed. Clients send the

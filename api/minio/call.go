@@ -60,6 +60,9 @@ type Request struct {
 	Host  string // the host name that the client used
 }
 
+// Partial is the response of a call that commits its changes and then fails.
+type Partial struct{ Err error }
+
 // Run executes the call and returns the response.
 func (c *Call) Run(r *Request) (any, error) {
 	answer, err := c.run(r)

@@ -1,6 +1,8 @@
 package minio
 
 import (
+	"slices"
+
 	"github.com/doorward/doorward/iam"
 )
 
@@ -43,7 +45,13 @@ func policyEntities(r *Request) (any, error) {
 	x.Groups = r.groupPolicies(r.Query["group"])
 	for _, name := range r.Query["policy"] {
 		if p, err := r.policy(name); err == nil {
-			x.Policies = append(x.Policies, r.entitiesOf(p))
+			found := r.entitiesOf(p)
+			for _, renamed := range r.renamedPolicies(name) {
+				also := r.entitiesOf(renamed)
+				found.Users = union(found.Users, also.Users)
+				found.Groups = union(found.Groups, also.Groups)
+			}
+			x.Policies = append(x.Policies, found)
 		}
 	}
 	if len(r.Query["user"])+len(r.Query["group"])+len(r.Query["policy"]) > 0 {
@@ -80,4 +88,8 @@ func (r *Request) entitiesOf(p *iam.Policy) policyEntityMap {
 		}
 	}
 	return x
+}
+
+func union(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }

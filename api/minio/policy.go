@@ -66,14 +66,18 @@ func addPolicy(r *Request) (any, error) {
 	if strings.Contains(name, ",") {
 		return nil, iam.Errorf(badPolicyName, "The policy name %q has a comma, which separates names in this API.", name)
 	}
-	if err := cmp.Or(checkOnlyStorage(text), checkMinIOKeys(text)); err != nil {
-		return nil, err
-	}
 	_, account := r.Caller()
 	if old, exists := r.View().PolicyNamed(account, name); exists && old.Name == name {
 		return nil, r.newVersion(old, text)
 	}
-	return nil, r.IAM("CreatePolicy", Parameters{"PolicyName": name, "PolicyDocument": text})
+	of := Parameters{"PolicyName": name, "PolicyDocument": text}
+	if err := r.May("CreatePolicy", of); err != nil {
+		return nil, err
+	}
+	if err := checkDocument(text); err != nil {
+		return nil, err
+	}
+	return nil, r.IAM("CreatePolicy", of)
 }
 
 // maxVersions is the maximum number of versions of a policy.
@@ -85,7 +89,14 @@ func (r *Request) newVersion(old *iam.Policy, text string) error {
 		// For a caller with neither permission, the denied action must not reveal that the policy exists.
 		return cmp.Or(r.May("CreatePolicy", Parameters{"PolicyName": old.Name, "PolicyDocument": text}), err)
 	}
-	if old.DefaultDocument() == text {
+	current, isImported := old.DefaultDocument(), old.Description == migrate.FromMinIO || isFromMinIO(old.Origin)
+	if isImported && migrate.IsUnchanged(current, text, policy.Identity) {
+		return nil
+	}
+	if err := checkDocument(text); err != nil {
+		return err
+	}
+	if current == text {
 		return nil
 	}
 	if len(old.Versions) >= maxVersions {
@@ -94,11 +105,19 @@ func (r *Request) newVersion(old *iam.Policy, text string) error {
 			return err
 		}
 	}
-	return r.IAM("CreatePolicyVersion", of)
+	if err := r.IAM("CreatePolicyVersion", of); err != nil || !isImported {
+		return err
+	}
+	return checkRestrictions(current, text, policy.Identity, "doorward policy update "+old.Name+" FILE")
 }
 
 func (r *Request) removeVersion(p *iam.Policy, v iam.PolicyVersion) error {
 	return r.IAM("DeletePolicyVersion", Parameters{"PolicyArn": string(p.ARN()), "VersionId": "v" + strconv.FormatUint(uint64(v.Number), 10)})
+}
+
+// checkDocument rejects a policy that is valid in Doorward, but would not have the effect that it has in MinIO.
+func checkDocument(text string) error {
+	return cmp.Or(checkOnlyStorage(text), checkMinIOKeys(text))
 }
 
 // checkOnlyStorage rejects a policy that allows the actions of every service. In MinIO these are

@@ -7,7 +7,9 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/doorward/doorward/api/migrate"
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -111,9 +113,6 @@ func updateServiceAccount(r *Request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	if err := checkMinIOKeys(in.Policy.document()); err != nil {
-		return nil, err
-	}
 	change := map[string]any{}
 	for name, value := range map[string]string{
 		"secret_access_key": in.Secret, "name": in.Name, "description": in.Description, "policy": in.Policy.document(),
@@ -135,7 +134,26 @@ func updateServiceAccount(r *Request) (any, error) {
 		}
 		change["status"] = wanted.String()
 	}
-	return nil, r.callForKey("PATCH /v1/service-accounts/{key}", change, nil)
+	return nil, r.patchServiceAccount(change, in.Policy.document())
+}
+
+// patchServiceAccount applies a change whose new policy is text, if it has one. Every text passes the same permission
+// check first, so that errors do not reveal the current policy.
+func (r *Request) patchServiceAccount(change map[string]any, text string) error {
+	const route = "PATCH /v1/service-accounts/{key}"
+	old, exists := r.View().ServiceAccount(iam.AccessKeyID(r.Query.Get("accessKey")))
+	isImported := exists && isFromMinIO(old.Origin) && old.Policy != "" && text != ""
+	if isImported && migrate.IsUnchanged(old.Policy, text, policy.Session) {
+		change["policy"] = old.Policy
+		return r.callForKey(route, change, nil)
+	}
+	if err := r.callForKey(route, change, nil); err != nil {
+		return err
+	}
+	if err := checkMinIOKeys(text); err != nil || !isImported {
+		return err
+	}
+	return checkRestrictions(old.Policy, text, policy.Session, "doorward service-account update "+string(old.Key)+" --policy FILE")
 }
 
 func deleteServiceAccount(r *Request) (any, error) {

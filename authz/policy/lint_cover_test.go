@@ -13,8 +13,8 @@ func TestCoversIsThatOfTheParts(t *testing.T) {
 	text := rapid.StringOf(rapid.SampledFrom([]rune("aab*?${}")))
 	rapid.Check(t, func(t *rapid.T) {
 		p, q := text.Draw(t, "p"), text.Draw(t, "q")
-		if got, want := covers(p, q), coversParts(ParsePattern(p, true, true), ParsePattern(q, true, true)); got != want {
-			t.Fatalf("covers(%q, %q) is %t, want %t", p, q, got, want)
+		if got, want := Covers(p, q), coversParts(ParsePattern(p, true, true), ParsePattern(q, true, true)); got != want {
+			t.Fatalf("Covers(%q, %q) is %t, want %t", p, q, got, want)
 		}
 	})
 }
@@ -48,7 +48,7 @@ func TestMatchedFindsTheActionsThatAnEntryCovers(t *testing.T) {
 			for _, pattern := range []string{name, strings.ToUpper(name), name + "*", name[:3] + "*", name[:len(name)-1] + "?", name[1:], name + "${*}"} {
 				var want []string
 				for i, folded := range foldedKnown[service] {
-					if covers(strings.ToLower(pattern), folded) {
+					if Covers(strings.ToLower(pattern), folded) {
 						want = append(want, service+":"+names[i])
 					}
 				}

@@ -71,7 +71,7 @@ func (st *Statement) coversS3() bool {
 	}
 	return slices.ContainsFunc(S3Actions, func(a Action) bool {
 		name := strings.ToLower(a.Name)
-		return st.Actions.Not != slices.ContainsFunc(st.Actions.List, func(t Text) bool { return covers(strings.ToLower(t.Value), name) })
+		return st.Actions.Not != slices.ContainsFunc(st.Actions.List, func(t Text) bool { return Covers(strings.ToLower(t.Value), name) })
 	})
 }
 

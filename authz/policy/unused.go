@@ -71,7 +71,7 @@ func findUse(entry string, used func(action string) bool) (use EntryUse, all boo
 
 // Matches reports whether the entry matches an action.
 func (u EntryUse) Matches(action string) bool {
-	return covers(strings.ToLower(u.Entry), strings.ToLower(action))
+	return Covers(strings.ToLower(u.Entry), strings.ToLower(action))
 }
 
 // MayAllow reports whether a statement allows an action on some resource, under some conditions.

@@ -134,8 +134,8 @@ func TestOneAddressForMC(t *testing.T) {
 }
 
 // play runs the steps of a file, with mc at a URL. Each line has whether the command ends well, the
-// command, and a pattern of what it prints.
-func play(t *testing.T, s store, url, file string) {
+// command, and a pattern of what it prints. variables are further names and their values.
+func play(t *testing.T, s store, url, file string, variables ...string) {
 	t.Helper()
 	env := administrator(t, s, url)
 	doorward := []string{"AWS_ACCESS_KEY_ID=" + s.AccessKeyID, "AWS_SECRET_ACCESS_KEY=" + s.SecretAccessKey}
@@ -143,7 +143,7 @@ func play(t *testing.T, s store, url, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	values := strings.NewReplacer("$URL", url, "$KEY", s.AccessKeyID, "$SECRET", s.SecretAccessKey)
+	values := strings.NewReplacer(append(variables, "$URL", url, "$KEY", s.AccessKeyID, "$SECRET", s.SecretAccessKey)...)
 	steps := 0
 	for i, line := range strings.Split(string(text), "\n") {
 		if line == "" || line[0] == '#' {

@@ -1,0 +1,167 @@
+package migrate
+
+import (
+	"encoding/json"
+	"maps"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/doorward/doorward/authz/policy"
+)
+
+// This file compares a text that MinIO's tools send with the current document of an imported policy or service account.
+
+// maxMinIOPolicy is the size of the largest policy that MinIO accepts.
+const maxMinIOPolicy = 20 << 10
+
+// doorwardActions matches actions that MinIO rejects and the conversion drops. A text with one was written for Doorward.
+var doorwardActions = regexp.MustCompile(`(?i)"(iam:|doorward:|sts:AssumeRole")`)
+
+// IsUnchanged reports whether the import converts a text to the current document. The kind is Session for a service account.
+func IsUnchanged(current, text string, kind policy.Kind) bool {
+	if policy.Size([]byte(text)) > maxMinIOPolicy || doorwardActions.MatchString(text) {
+		return false
+	}
+	converted := convertUpdate(text, kind)
+	return converted != "" && slices.Equal(sorted(normalize(converted)), sorted(normalize(current)))
+}
+
+// FindOmissions returns nil, unless a valid text omits a restriction that its conversion and the current document both have.
+// It then returns each statement that the conversion extends or adds, as JSON.
+func FindOmissions(current, text string, kind policy.Kind) []string {
+	document := convertUpdate(text, kind)
+	if document == "" {
+		return nil
+	}
+	old, sent, converted := normalize(current), normalize(text), normalize(document)
+	resources := map[string]bool{"*": true}
+	for _, st := range slices.AppendSeq(slices.Collect(maps.Values(old)), maps.Values(converted)) {
+		for _, resource := range slices.Concat(st.Resource, st.NotResource) {
+			resources[resource] = true
+		}
+	}
+	for resource := range resources {
+		oldRules, sentRules, convertedRules := old.rulesOn(resource), sent.rulesOn(resource), converted.rulesOn(resource)
+		for _, r := range slices.AppendSeq(slices.Collect(maps.Keys(sentRules)), maps.Keys(convertedRules)) {
+			isIntended := r == rule{"Allow", createServiceAccount} && doorwardActions.MatchString(text)
+			if !isIntended && r.isWeaker(sentRules, convertedRules) && r.isWeaker(sentRules, oldRules) {
+				return slices.DeleteFunc(sorted(converted), func(key string) bool { return sent[key].Effect != "" })
+			}
+		}
+	}
+	return nil
+}
+
+// convertUpdate returns the document that the import makes of a text, or "" if it makes none.
+func convertUpdate(text string, kind policy.Kind) string {
+	src := []byte(text)
+	if d, err := policy.Parse(src, policy.Identity); err == nil {
+		src = policy.Print(d) // Doorward also accepts a Statement that is not a list
+	}
+	document, _, err := convertMinIOPolicy(src, kind)
+	if err != nil || document == "" {
+		return ""
+	}
+	if kind == policy.Session {
+		return addListBuckets(document)
+	}
+	return document
+}
+
+// statementSet has the statements of a document by their JSON, without the differences that MinIO's export introduces:
+// the order of lists, duplicates and the notation of values.
+type statementSet map[string]normalStatement
+
+type normalStatement struct {
+	statement
+	actions []string // those of comparedActions that the statement covers
+}
+
+// comparedActions are the actions that a conversion can restrict. createServiceAccount also represents all others outside S3.
+var comparedActions = func() []string {
+	names := []string{createServiceAccount}
+	for _, a := range policy.S3Actions {
+		names = append(names, a.Name)
+	}
+	return names
+}()
+
+func normalize(document string) statementSet {
+	set, d := statementSet{}, policy.ParseStored([]byte(document), policy.Identity)
+	for _, in := range d.Statements {
+		st := statement{Effect: in.Effect.String()}
+		st.Action, st.NotAction = normalizeEntries(d, in.Actions)
+		st.Resource, st.NotResource = normalizeEntries(d, in.Resources)
+		conditions := map[string]map[string]oneOrMany{}
+		for _, c := range in.Conditions {
+			operator := c.Operator.String()
+			if conditions[operator] == nil {
+				conditions[operator] = map[string]oneOrMany{}
+			}
+			conditions[operator][c.Key.Value] = normalizeValues(d, c.Values, strings.Contains(operator, "IpAddress"))
+		}
+		if len(conditions) > 0 {
+			st.Condition, _ = json.Marshal(conditions) // strings always encode
+		}
+		key, _ := json.Marshal(st)
+		set[string(key)] = normalStatement{st, slices.DeleteFunc(slices.Clone(comparedActions), func(a string) bool { return !st.coversAction(a) })}
+	}
+	return set
+}
+
+func normalizeEntries(d *policy.Document, e policy.Entries) (list, except oneOrMany) {
+	if e.Not {
+		return nil, normalizeValues(d, e.List, false)
+	}
+	return normalizeValues(d, e.List, false), nil
+}
+
+func normalizeValues(d *policy.Document, texts []policy.Text, areNetworks bool) oneOrMany {
+	values := map[string]bool{}
+	for _, t := range texts {
+		value := t.Value
+		if network, err := netip.ParsePrefix(value); areNetworks && err == nil {
+			value = network.Masked().String()
+			if network.IsSingleIP() {
+				value = network.Addr().String()
+			}
+		}
+		if !d.HasVariables() {
+			value = strings.ReplaceAll(value, "${", "${$}{")
+		}
+		values[value] = true
+	}
+	return sorted(values)
+}
+
+// rule is an Allow or a Deny of one action.
+type rule struct{ effect, action string }
+
+// rules has the conditions under which each rule applies. The empty condition always holds.
+type rules map[rule][]string
+
+// rulesOn returns the rules for all resources that match a pattern.
+func (set statementSet) rulesOn(resource string) rules {
+	all := rules{}
+	covers := func(pattern string) bool { return policy.Covers(pattern, resource) }
+	for _, st := range set {
+		if slices.ContainsFunc(st.Resource, covers) || len(st.NotResource) > 0 && !slices.ContainsFunc(st.NotResource, covers) {
+			for _, action := range st.actions {
+				r := rule{st.Effect, action}
+				all[r] = append(all[r], string(st.Condition))
+			}
+		}
+	}
+	return all
+}
+
+// isWeaker reports whether sent has this Allow, or lacks this Deny, in a case in which other does not.
+func (r rule) isWeaker(sent, other rules) bool {
+	more, fewer := sent[r], other[r]
+	if r.effect == "Deny" {
+		more, fewer = fewer, more
+	}
+	return !slices.Contains(fewer, "") && slices.ContainsFunc(more, func(condition string) bool { return !slices.Contains(fewer, condition) })
+}
