@@ -12,6 +12,7 @@ import (
 )
 
 // This file compares a text that MinIO's tools send with the current document of an imported policy or service account.
+// Package compare is not used, because it can take seconds and still reach no verdict.
 
 // maxMinIOPolicy is the size of the largest policy that MinIO accepts.
 const maxMinIOPolicy = 20 << 10

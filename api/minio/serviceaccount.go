@@ -137,15 +137,20 @@ func updateServiceAccount(r *Request) (any, error) {
 	return nil, r.patchServiceAccount(change, in.Policy.document())
 }
 
-// patchServiceAccount applies a change whose new policy is text, if it has one. Every text passes the same permission
-// check first, so that errors do not reveal the current policy.
+// patchServiceAccount applies a change whose new policy is text, if it has one. It examines text only after the permission
+// check, so that errors do not reveal the current policy.
 func (r *Request) patchServiceAccount(change map[string]any, text string) error {
 	const route = "PATCH /v1/service-accounts/{key}"
 	old, exists := r.View().ServiceAccount(iam.AccessKeyID(r.Query.Get("accessKey")))
 	isImported := exists && isFromMinIO(old.Origin) && old.Policy != "" && text != ""
-	if isImported && migrate.IsUnchanged(old.Policy, text, policy.Session) {
-		change["policy"] = old.Policy
-		return r.callForKey(route, change, nil)
+	if isImported {
+		if err := r.callForKey(route, struct{}{}, nil); err != nil { // an empty change checks the permission
+			return err
+		}
+		if migrate.IsUnchanged(old.Policy, text, policy.Session) {
+			change["policy"] = old.Policy // needs the same permissions as any other policy
+			return r.callForKey(route, change, nil)
+		}
 	}
 	if err := r.callForKey(route, change, nil); err != nil {
 		return err
