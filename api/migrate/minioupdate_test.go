@@ -91,6 +91,10 @@ func TestUnchangedFilesAreRecognized(t *testing.T) {
 	if IsUnchanged(documentOf(statementOf("Deny", "*", "*")), "no policy", policy.Identity) {
 		t.Error("a text without a conversion is not a change")
 	}
+	own := documentOf(statementOf("Allow", "s3:PutObject", "@b/*"))
+	if !IsUnchanged(addListBuckets(own), own, policy.Session) {
+		t.Error("the policy of a service account is not recognized")
+	}
 }
 
 func TestOmittedRestrictionsAreFound(t *testing.T) {
@@ -124,7 +128,7 @@ func TestOmittedRestrictionsAreFound(t *testing.T) {
 		"a pattern has the versions":         {withCondition(deniesDelete, fromHome), documentOf(withCondition(deniesDelete, fromHome), statementOf("Deny", "s3:*Version", "@*")), ""},
 		"the same condition has them":        {withCondition(deniesDelete, fromHome), documentOf(withCondition(deniesDelete, fromHome), withCondition(deniesPurge, fromHome)), ""},
 		"an Allow for Doorward":              {allowsAll, documentOf(allowsAll, statementOf("Allow", createServiceAccount, "*")), ""},
-		"nothing about S3":                   {deniesDelete, documentOf(statementOf("Allow", "iam:GetUser", "*")), ""},
+		"nothing about S3":                   {statementOf("Deny", "s3:*", "*"), documentOf(statementOf("Allow", "iam:GetUser", "*")), ""},
 	} {
 		current := convertUpdate(documentOf(row.imported), policy.Identity)
 		if _, err := policy.Parse([]byte(row.text), policy.Identity); err != nil || current == "" {
