@@ -44,6 +44,7 @@ func newHTTPServer(files Backend, config Config) (*s3api.S3ApiServer, error) {
 		s3api.WithConcurrencyLimiter(maxRequests, maxRequests),
 		s3api.WithMpMaxParts(multipart.MaxParts),
 		s3api.WithMiddleware("/", drainRejectedBody),
+		s3api.WithMiddleware("/", omitEmptyRule),
 		s3api.WithMiddleware("/", rejectUnless(checkQueryIDs)),
 		s3api.WithMiddleware("/", rejectUnless(files.CheckRequest)),
 		s3api.WithMiddleware("/", keepClientWaiting(cmp.Or(config.KeepAlive, defaultKeepAlive))),

@@ -1,12 +1,14 @@
 package fileserver
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/xml"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/gofiber/fiber/v3"
 	"github.com/valyala/fasthttp"
 	"github.com/versity/versitygw/s3response"
 )
@@ -53,6 +55,15 @@ func (b s3Responses) DeleteObjects(ctx context.Context, in *s3.DeleteObjectsInpu
 		out.Deleted = nil
 	}
 	return out, err
+}
+
+// omitEmptyRule removes the element that versitygw 1.8 returns for Object Lock without a default retention. MinIO's SDKs reject it.
+func omitEmptyRule(c fiber.Ctx) error {
+	err := c.Next()
+	if c.Request().URI().QueryArgs().Has("object-lock") && c.Route().Path == "/:bucket" {
+		c.Response().SetBody(bytes.Replace(c.Response().Body(), []byte("<Rule></Rule>"), nil, 1))
+	}
+	return err
 }
 
 // includeEmpty makes absent elements of a response empty.

@@ -43,8 +43,8 @@ func setKey(config *fileserver.Config, text string) bool {
 
 // readKeyFromParent reads the access key, and returns a context that is done when input is closed.
 func readKeyFromParent(input io.Reader, config *fileserver.Config) (context.Context, error) {
-	// Ctrl-C in a terminal also reaches this process, but requests in flight must finish first.
-	signal.Ignore(os.Interrupt)
+	// Ctrl-C and a service manager also signal this process, but the gateway must first finish its requests and store its access log.
+	signal.Ignore(os.Interrupt, syscall.SIGTERM)
 	lines := bufio.NewReader(input)
 	if line, err := lines.ReadString('\n'); err != nil || !setKey(config, line) {
 		return nil, errors.New("want a line ACCESSKEY:SECRET on standard input, which must stay open")

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -142,4 +144,19 @@ func TestAnUnwritableMarkerIsLogged(t *testing.T) {
 	if !strings.Contains(h.log.String(), "cannot update "+h.dir+"/missing/has-buckets") {
 		t.Errorf("the log is %q", &h.log)
 	}
+}
+
+func TestAnUnreadableMarkerStopsOnlyAStartWithoutBuckets(t *testing.T) {
+	h := newHost(t, serviceArgs)
+	h.must(h.serve(h.create("dumps")))
+	h.must(os.Remove("disk.has-buckets"))
+	h.must(os.Symlink("disk.has-buckets", "disk.has-buckets"))
+	h.must(os.Rename("disk", "unmounted"))
+	if err := h.serve(); !errors.Is(err, syscall.ELOOP) {
+		t.Fatalf("the start returned %v", err)
+	}
+	h.must(os.Rename("unmounted", "disk"))
+	h.must(h.serve())
+	h.must(os.Rename("disk", "unmounted"))
+	h.wantRejection("disk.has-buckets")
 }

@@ -8,7 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/doorward/doorward/internal/durable"
@@ -54,8 +54,7 @@ func checkVolume(dir string) error {
 	if err != nil {
 		return err
 	}
-	_, err = os.Stat(filepath.Join(dir, "s3"))
-	isNew := errors.Is(err, fs.ErrNotExist) // the server creates s3 before backend, which is also a valid bucket name
+	isNew := !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == "s3" }) // the server creates s3 before backend, which is also a valid bucket name
 	for _, entry := range entries {
 		switch name := entry.Name(); {
 		case entry.Type().IsRegular(), strings.HasPrefix(name, "."), name == "lost+found", name == "s3":

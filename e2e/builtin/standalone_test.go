@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -26,6 +27,7 @@ type standalone struct {
 	running      *exec.Cmd
 	command      []string // that precedes the word standalone
 	log          string   // the file with the warnings of the last start
+	attributes   *syscall.SysProcAttr
 }
 
 func newStandalone(t *testing.T) *standalone {
@@ -81,6 +83,7 @@ func (s *standalone) start(variables ...string) {
 	s.must(err)
 	defer log.Close()
 	s.running.Stderr = log
+	s.running.SysProcAttr = s.attributes
 	s.must(s.running.Start())
 	wait.Until(s.T, "the port is open", func() bool {
 		conn, err := net.Dial("tcp", s.s3)
@@ -191,4 +194,18 @@ func TestStandaloneLeavesTheVolumeOfMinIOUnchanged(t *testing.T) {
 	if entries, _ := os.ReadDir(s.dir); len(entries) != 1 {
 		t.Errorf("the volume has %v", entries)
 	}
+}
+
+// systemd, timeout and a host's shutdown send SIGTERM to the file server too.
+func TestStandaloneStoresItsAccessLogAfterSIGTERMToAllProcesses(t *testing.T) {
+	s := newStandalone(t)
+	s.attributes = &syscall.SysProcAttr{Setpgid: true}
+	s.start("DOORWARD_BUCKETS=app")
+	s.expect("status 0", s.run("activity enable"))
+	s.start()
+	s.expect("200 OK", s.send("s3", "PUT", s.s3+"/app/last-upload", "content"))
+	s.must(syscall.Kill(-s.running.Process.Pid, syscall.SIGTERM))
+	s.must(s.running.Wait())
+	s.start()
+	s.expect("last-upload", s.run("activity s3://app/ --gateway http://"+s.s3))
 }

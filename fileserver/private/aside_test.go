@@ -25,7 +25,7 @@ func (s *server) wantNames(want ...string) {
 	s.t.Helper()
 	var got []string
 	for _, e := range entriesOf(location{bucket: *s.bucket}) {
-		if !isHidden(*s.bucket, e.Name()+"/") {
+		if hidden, _ := isHidden(*s.bucket, e.Name()+"/"); !hidden {
 			got = append(got, e.Name())
 		}
 	}

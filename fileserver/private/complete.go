@@ -24,14 +24,20 @@ func (b *Backend) CompleteMultipartUpload(_ context.Context, in *s3.CompleteMult
 	}
 	defer b.writers.lock(object.uploads().child(*in.UploadId).path())()
 	u, err := b.loadUpload(object, *in.UploadId)
+	if ignoreRejection(err) != nil {
+		return out, "", err
+	}
 	var content multipart.Content
-	if created := b.findCompleted(object, in); created != nil {
+	created, failure := b.findCompleted(object, in)
+	if created != nil {
 		content = multipart.Content{ETag: created.etag(), Checksum: created.attributes.checksum()}
 		version = string(created.attributes[versionIDAttribute])
 		// Not observable: it matters only if the process ended during the first attempt, and the power fails after the retry.
 		err = b.disk.SyncNearest(filepath.Dir(object.path()))
 	} else if err == nil {
 		content, version, err = b.assemble(u, object, in)
+	} else if failure != nil { // the upload may be missing because it is complete
+		err = failure
 	}
 	if err == nil && u != nil {
 		err = b.removeUploadLocked(u.location)
@@ -40,12 +46,12 @@ func (b *Backend) CompleteMultipartUpload(_ context.Context, in *s3.CompleteMult
 }
 
 // findCompleted returns the object if an earlier attempt of this completion has created it.
-func (b *Backend) findCompleted(object location, in *s3.CompleteMultipartUploadInput) *file {
+func (b *Backend) findCompleted(object location, in *s3.CompleteMultipartUploadInput) (*file, error) {
 	current, _, err := b.openObject(object, "", false)
 	if err != nil || !multipart.IsRetry(in, current.origin().UploadID, current.etag()) {
-		return nil
+		return nil, ignoreRejection(err)
 	}
-	return current
+	return current, nil
 }
 
 // assemble copies the parts to a draft, and publishes it.

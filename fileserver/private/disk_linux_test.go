@@ -170,7 +170,7 @@ func TestAFailedDiskIsNotTakenForACopyWithoutAttributes(t *testing.T) {
 	s.stop()
 	s.disk.CutPower(true)
 	_, _, verified := verify(t, s.dirs)
-	for name, err := range map[string]error{"the check": checkMarkers(s.dirs), "the start": tryStart(s.dirs), "the verification": verified} {
+	for name, err := range map[string]error{"the check": checkMarkers(s.dirs, stores{hasXattrs: true}), "the start": tryStart(s.dirs), "the verification": verified} {
 		if !errors.Is(err, unix.EIO) || errors.Is(err, ErrLostAttributes) {
 			t.Errorf("%s returns %v", name, err)
 		}

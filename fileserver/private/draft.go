@@ -113,7 +113,14 @@ func (b *Backend) place(draft, target, object location) error {
 func (b *Backend) rename(draft, target, object location) (created []string, _ error) {
 	b.folders.RLock()
 	defer b.folders.RUnlock()
-	for dir := filepath.Dir(target.path()); !exists(dir); dir = filepath.Dir(dir) {
+	for dir := filepath.Dir(target.path()); ; dir = filepath.Dir(dir) {
+		taken, err := isTaken(dir)
+		if err != nil {
+			return nil, err
+		}
+		if taken {
+			break
+		}
 		if dir == target.bucket { // it was deleted, and must not be created again
 			return nil, &fs.PathError{Op: "rename into", Path: dir, Err: fs.ErrNotExist}
 		}

@@ -210,11 +210,11 @@ func (s *fileStore) DeleteAttributes(bucket, object string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	path := s.dataPath(bucket, object)
-	if exists(path) {
-		return nil // a concurrent request has created it again
+	if taken, err := isTaken(path); taken || err != nil { // a concurrent request has created it again
+		return err
 	}
-	if !exists(s.mirror(path)) {
-		return nil
+	if taken, err := isTaken(s.mirror(path)); !taken {
+		return err
 	}
 	disk := s.diskFor(location{bucket, object})
 	if err := disk.SyncNearest(filepath.Dir(path)); err != nil { // otherwise a crash could restore the file without its record

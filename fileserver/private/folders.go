@@ -101,12 +101,12 @@ func (b *Backend) removeFolderLocked(dir location) bool {
 	return true
 }
 
-// isPrepared reports whether a folder has another owner, group or mode than an upload would give it.
+// isPrepared reports whether a folder may have another owner, group or mode than an upload would give it.
 func isPrepared(dir string) bool {
 	info, err1 := os.Lstat(dir)
 	parent, err2 := os.Lstat(filepath.Dir(dir))
 	if err1 != nil || err2 != nil || !info.IsDir() {
-		return false
+		return true
 	}
 	owner, parentOwner := info.Sys().(*syscall.Stat_t), parent.Sys().(*syscall.Stat_t)
 	hasUsualGroup := owner.Gid == parentOwner.Gid || int(owner.Gid) == os.Getegid()

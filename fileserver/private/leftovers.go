@@ -60,8 +60,8 @@ func (b *Backend) reopenUpload(dir location) error {
 	}
 	id, _, _ := strings.Cut(filepath.Base(dir.key), ".")
 	reopened := dir.child("..").child(id)
-	if exists(reopened.path()) { // a late part has created the folder again
-		return nil
+	if taken, err := isTaken(reopened.path()); taken || err != nil { // a late part has created the folder again
+		return err
 	}
 	if err := b.store.RenameObject(dir.bucket, dir.key, reopened.key); err != nil {
 		return err

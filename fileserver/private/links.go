@@ -1,6 +1,7 @@
 package private
 
 import (
+	"errors"
 	"io/fs"
 	"net/http"
 	"net/url"
@@ -13,6 +14,8 @@ import (
 	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/backend/posix"
 	"github.com/versity/versitygw/s3err"
+
+	"github.com/doorward/doorward/fileserver/durable"
 )
 
 // checkPath rejects a path below the served directory that contains a symbolic link, which can lead out of the bucket, or
@@ -23,14 +26,17 @@ func checkPath(name string) error {
 	for segment := range strings.SplitSeq(path.Clean("/" + name)[1:], "/") {
 		prefix = path.Join(prefix, segment)
 		info, err := os.Lstat(prefix)
-		if err != nil {
+		if durable.IsMissing(err) || isUnusableName(err) || errors.Is(err, fs.ErrPermission) {
 			return nil // the request reports it, or creates the rest
+		}
+		if err != nil {
+			return err
 		}
 		if !isFileOrFolder(info.Mode()) {
 			return s3err.APIError{Code: "AccessDenied", HTTPStatusCode: http.StatusForbidden,
 				Description: "The path contains a symbolic link or a special file, which the S3 server does not use."}
 		}
-		if isZFSControl(prefix) {
+		if isZFSControl(info) {
 			return s3err.APIError{Code: "AccessDenied", HTTPStatusCode: http.StatusForbidden,
 				Description: "The folder .zfs has the snapshots of the file system, which the S3 server does not serve. Choose another key."}
 		}
@@ -41,10 +47,9 @@ func checkPath(name string) error {
 // zfsControlInode is ZFSCTL_INO_ROOT of OpenZFS on Linux. It is a variable for tests.
 var zfsControlInode uint64 = 1<<48 - 1
 
-// isZFSControl reports whether a path is the folder in which ZFS shows snapshots, and not an ordinary one of that name.
-func isZFSControl(name string) bool {
-	var stat syscall.Stat_t
-	return path.Base(name) == ".zfs" && syscall.Lstat(name, &stat) == nil && stat.Ino == zfsControlInode
+// isZFSControl reports whether a folder is the one in which ZFS shows snapshots, and not an ordinary one of that name.
+func isZFSControl(info fs.FileInfo) bool {
+	return info.Name() == ".zfs" && info.Sys().(*syscall.Stat_t).Ino == zfsControlInode
 }
 
 func isFileOrFolder(mode fs.FileMode) bool { return mode.IsRegular() || mode.IsDir() }

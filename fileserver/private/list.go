@@ -3,6 +3,7 @@ package private
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -54,20 +55,30 @@ func (b *Backend) newWalk(bucket string) listing.Walk {
 
 func (w *walker) walk() error {
 	start := w.page.Start()
-	if start != "" && checkKey(start) != nil || isHidden(w.bucket, start[:strings.Index(start, "/")+1]) {
+	if start != "" && checkKey(start) != nil {
 		return nil
+	}
+	if hidden, err := isHidden(w.bucket, start[:strings.Index(start, "/")+1]); hidden || err != nil {
+		return err
 	}
 	return w.visitFolder(start)
 }
 
 // isHidden reports whether a key is the folder for drafts or for snapshots, or the folder that ext4 reserves for root at the top of a volume.
-func isHidden(bucket, key string) bool {
-	if key != "lost+found/" {
-		return key == posix.MetaTmpDir+"/" || isZFSControl(bucket+"/"+key)
+func isHidden(bucket, key string) (bool, error) {
+	switch {
+	case key == "lost+found/":
+		f, err := os.Open(filepath.Join(bucket, key))
+		f.Close()
+		if errors.Is(err, fs.ErrPermission) {
+			return true, nil
+		}
+		return false, ignoreMissing(err)
+	case filepath.Base(key) == ".zfs":
+		info, err := os.Lstat(filepath.Join(bucket, key))
+		return err == nil && isZFSControl(info), ignoreMissing(err)
 	}
-	f, err := os.Open(filepath.Join(bucket, key))
-	f.Close()
-	return errors.Is(err, fs.ErrPermission)
+	return key == posix.MetaTmpDir+"/", nil
 }
 
 func (w *walker) visitFolder(key string) error {
@@ -83,16 +94,14 @@ func (w *walker) visitFolder(key string) error {
 			return w.visitEntry(visited)
 		})
 	}
-	if durable.IsMissing(err) {
-		return nil
-	}
-	return err
+	return ignoreMissing(err)
 }
 
 func (w *walker) visitEntry(key string) error {
+	if hidden, err := isHidden(w.bucket, key); hidden || err != nil {
+		return err
+	}
 	switch prefix, isFolder := w.page.CommonPrefix(key), strings.HasSuffix(key, "/"); {
-	case isHidden(w.bucket, key):
-		return nil
 	case isFolder && prefix != "":
 		return w.visitPrefix(key, prefix)
 	case isFolder:
@@ -107,8 +116,9 @@ func (w *walker) visitObject(key string, add func(*file) error) error {
 	object := location{w.bucket, key}
 	defer w.swaps.share(object)()
 	current, err := w.loadFile(object, listedAttributes...)
-	if errors.Is(err, fs.ErrPermission) { // another user has placed the file there, and no request can read it
-		return nil
+	if errors.Is(err, fs.ErrPermission) { // if the listing omitted the object, a sync would delete its other copy
+		fmt.Fprintf(w.log, "doorward-s3: a listing fails, because the server cannot read %s. Give the file and its folder to the server's account with chown and chmod\n",
+			quotePath(filepath.Join(w.dirs.objects, object.path())))
 	}
 	if current == nil || !current.isObject() && !w.hasMarkers {
 		return err

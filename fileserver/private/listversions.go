@@ -43,8 +43,11 @@ func (b *Backend) ListObjectVersions(_ context.Context, in *s3.ListObjectVersion
 func (p *versionPage) continueKey(in *s3.ListObjectVersionsInput) error {
 	key, id := aws.ToString(in.KeyMarker), aws.ToString(in.VersionIdMarker)
 	isListed := strings.HasPrefix(key, aws.ToString(in.Prefix)) && p.page.CommonPrefix(key) == ""
-	if id == "" || !isListed || checkKey(key) != nil || checkPath(p.bucket+"/"+key) != nil {
+	if id == "" || !isListed || checkKey(key) != nil {
 		return nil
+	}
+	if err := checkPath(p.bucket + "/" + key); err != nil {
+		return ignoreRejection(err)
 	}
 	return p.visitObject(key, func(current *file) error { return p.addVersions(current, id) })
 }

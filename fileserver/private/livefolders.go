@@ -58,10 +58,11 @@ func (w *walker) searchEntries(dir location) error {
 		entries, err = f.ReadDir(searchBatch)
 		for _, e := range entries {
 			key := dir.key + listing.NameOf(e, asideSuffix)
-			if isHidden(w.bucket, key) {
-				continue
+			hidden, err := isHidden(w.bucket, key)
+			if err == nil && !hidden {
+				err = w.search(key)
 			}
-			if err := w.search(key); err != nil {
+			if err != nil {
 				return err
 			}
 		}

@@ -24,8 +24,8 @@ var legacyVersionPath = regexp.MustCompile(`/versions/([^/]+(?:/[0-9a-f]{2}){3}/
 // multipart upload into store. It leaves the source unchanged, so it can be repeated after a crash.
 func copyLegacyAttributes(dirs layout, store meta.MetadataStorer) error {
 	root := dirs.legacyAttributes()
-	if !exists(root) {
-		return nil
+	if taken, err := isTaken(root); !taken {
+		return err
 	}
 	err := filepath.WalkDir(root, func(dir string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.IsDir() || entry.Name() != "meta" {
@@ -33,7 +33,11 @@ func copyLegacyAttributes(dirs layout, store meta.MetadataStorer) error {
 		}
 		owner := filepath.Dir(dir)[len(root):]
 		path := filepath.Join(dirs.objects, owner)
-		if match := legacyVersionPath.FindStringSubmatch(owner); match != nil && !exists(path) {
+		taken, err := isTaken(path)
+		if err != nil {
+			return err
+		}
+		if match := legacyVersionPath.FindStringSubmatch(owner); match != nil && !taken {
 			path = filepath.Join(dirs.versions(), match[1])
 		}
 		return copyLegacyDirectory(dir, path, store)
@@ -57,7 +61,10 @@ func copyLegacyDirectory(dir, path string, store meta.MetadataStorer) error {
 	if err != nil {
 		return err
 	}
-	written := contentTime(dir, data)
+	written, err := contentTime(dir, data)
+	if err != nil {
+		return err
+	}
 	for _, entry := range entries {
 		info, err := entry.Info()
 		if err != nil {
@@ -81,18 +88,18 @@ func copyLegacyDirectory(dir, path string, store meta.MetadataStorer) error {
 
 // contentTime returns when the upload whose ETag is in dir wrote the file. If the file is more recent than its ETag,
 // it was copied or edited, its time does not indicate the order of uploads, and contentTime returns the zero time.
-func contentTime(dir string, data fs.FileInfo) time.Time {
+func contentTime(dir string, data fs.FileInfo) (time.Time, error) {
 	etag, err := os.Stat(filepath.Join(dir, etagAttribute))
 	if err != nil || data.IsDir() || etag.ModTime().Before(data.ModTime()) {
-		return time.Time{}
+		return time.Time{}, ignoreMissing(err)
 	}
-	return data.ModTime()
+	return data.ModTime(), nil
 }
 
 // retireLegacyAttributes renames the legacy directory, which ends the migration.
 func retireLegacyAttributes(dirs layout, log io.Writer) error {
-	if !exists(dirs.legacyAttributes()) {
-		return nil
+	if taken, err := isTaken(dirs.legacyAttributes()); !taken {
+		return err
 	}
 	backup := dirs.legacyAttributes() + "-migrated-" + time.Now().UTC().Format("20060102T150405")
 	// Not observable: the crash test starts with no data of that release. The copies become durable first, and all at once.

@@ -1,6 +1,7 @@
 package private
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"sync"
@@ -9,6 +10,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/aws/smithy-go/middleware"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
 // startLocked starts a server whose bucket has a default retention of 30 days in compliance mode.
@@ -140,4 +143,30 @@ func TestTheOwnLockOfAFolderObjectDeniesItsDeletionByID(t *testing.T) {
 	s.clock.Advance(day)
 	s.remove("dir/", nullVersion)
 	s.want("dir/", "", "NoSuchKey")
+}
+
+// MinIO's SDKs for Python and Java cannot parse an empty Rule.
+func TestALockWithoutADefaultRetentionHasNoRule(t *testing.T) {
+	s := startLocked(t, newLayout(t, withXattrs))
+	for _, mode := range []string{"GOVERNANCE", ""} {
+		must(t, s.simple.SetDefaultRetention(mode, 1))
+		out, err := s.GetObjectLockConfiguration(s.ctx, &s3.GetObjectLockConfigurationInput{Bucket: s.bucket})
+		must(t, err)
+		if lock := out.ObjectLockConfiguration; lock.ObjectLockEnabled != "Enabled" || (lock.Rule == nil) != (mode == "") {
+			t.Errorf("with the mode %q, the configuration is %+v", mode, lock)
+		}
+	}
+
+	const content = "<Rule></Rule>"
+	s.put("a", content, "")
+	s.simple.With(func(o *s3.Options) {
+		o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error {
+			return stack.Build.Add(middleware.BuildMiddlewareFunc("query", addLockQuery), middleware.After)
+		})
+	}).Want("a", content)
+}
+
+func addLockQuery(ctx context.Context, in middleware.BuildInput, next middleware.BuildHandler) (middleware.BuildOutput, middleware.Metadata, error) {
+	in.Request.(*smithyhttp.Request).URL.RawQuery += "&object-lock="
+	return next.HandleBuild(ctx, in)
 }

@@ -1,6 +1,7 @@
 package private
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"io/fs"
@@ -53,8 +54,8 @@ func (b *Backend) storePart(u *upload, number int32, body payload.Body) (part mu
 		return b.disk.SyncFile(f)
 	})
 	defer b.writers.lock(u.path())()
-	if !exists(u.path()) {
-		return part, s3err.GetNoSuchUploadErr(filepath.Base(u.key))
+	if taken, err := isTaken(u.path()); !taken {
+		return part, cmp.Or[error](err, s3err.GetNoSuchUploadErr(filepath.Base(u.key)))
 	}
 	if err != nil {
 		return part, err

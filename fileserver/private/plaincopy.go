@@ -32,34 +32,44 @@ const witnessPrefix = "witness-"
 func checkMarker(path string, lost error) error {
 	_, err := meta.XattrMeta{}.RetrieveAttribute(nil, path, "", markerAttribute)
 	switch {
-	case err == nil, errors.Is(err, os.ErrPermission), !exists(path):
+	case err == nil, errors.Is(err, os.ErrPermission), errors.Is(err, os.ErrNotExist):
 		return nil
 	case errors.Is(err, meta.ErrNoSuchKey), errors.Is(err, errors.ErrUnsupported):
 		return lost
 	}
-	return fmt.Errorf("%w: check the disk and the kernel's log, and mount the disk again", err)
+	return adviseDiskCheck(err)
 }
 
-func listWitnesses(dirs layout) (paths []string) {
-	dir := location{dirs.objects, lockDir}
-	for _, e := range entriesOf(dir) {
+// listWitnesses returns none if their folder belongs to another user.
+func listWitnesses(dirs layout) (paths []string, _ error) {
+	dir := filepath.Join(dirs.objects, lockDir)
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), witnessPrefix) {
-			paths = append(paths, dir.child(e.Name()).path())
+			paths = append(paths, filepath.Join(dir, e.Name()))
 		}
 	}
-	return paths
+	if errors.Is(err, os.ErrPermission) {
+		return nil, nil
+	}
+	return paths, ignoreMissing(err)
 }
 
 // checkMarkers fails if a witness, or a directory that has been served with extended attributes, lacks its marker.
-func checkMarkers(dirs layout) error {
-	isMarked := exists(dirs.largeValues()) && !exists(dirs.attributeFiles())
+func checkMarkers(dirs layout, chosen stores) error {
+	isMarked := chosen.hasXattrs && !chosen.hasFiles
 	if isMarked {
 		if err := checkMarker(dirs.versions(), newLostAttributesError(dirs.versions(), dirs.largeValues())); err != nil {
 			return err
 		}
 	}
-	marked, locks := listWitnesses(dirs), filepath.Join(dirs.objects, lockDir)
-	if isMarked && exists(locks) {
+	locks := filepath.Join(dirs.objects, lockDir)
+	marked, err1 := listWitnesses(dirs)
+	isServed, err2 := isTaken(locks)
+	if err := errors.Join(err1, err2); err != nil {
+		return adviseDiskCheck(err)
+	}
+	if isMarked && isServed {
 		marked = append(marked, dirs.objects)
 	}
 	for _, path := range marked {
@@ -73,12 +83,14 @@ func checkMarkers(dirs layout) error {
 // renewWitness runs at each start and stop, so that even an earlier copy of this directory has another witness. It ignores
 // failures, because the disk may be read-only or full.
 func (b *Backend) renewWitness() {
-	outdated := listWitnesses(b.dirs)
-	if !exists(b.dirs.attributeFiles()) && b.createWitness() != nil {
+	outdated, _ := listWitnesses(b.dirs)
+	if _, hasXattrs := b.store.(xattrStore); hasXattrs && b.createWitness() != nil {
 		return
 	}
 	for _, path := range outdated {
-		_ = os.Remove(path)
+		if _, err := (meta.XattrMeta{}).RetrieveAttribute(nil, path, "", markerAttribute); !errors.Is(err, os.ErrPermission) { // a later start can check it
+			_ = os.Remove(path)
+		}
 	}
 }
 
@@ -95,9 +107,10 @@ func (b *Backend) createWitness() error {
 }
 
 // checkBuckets detects the copy of a single bucket, which brings no witness.
-func (b *Backend) checkBuckets() (failed error) {
-	for dir := range foldersIn(location{}) {
-		failed = errors.Join(failed, b.checkBucket(dir.key))
+func (b *Backend) checkBuckets() error {
+	names, failed := listBucketNames()
+	for _, name := range names {
+		failed = errors.Join(failed, b.checkBucket(name))
 	}
 	return failed
 }
@@ -122,7 +135,11 @@ func (b *Backend) checkBucket(name string) error {
 
 func (b *Backend) lacksAttributes(at location) bool {
 	all, err := b.store.loadAll(at)
-	return err == nil && len(all) == 0 && exists(at.path()) // a running server removes the file before its record
+	if err != nil || len(all) > 0 {
+		return false
+	}
+	_, err = os.Lstat(at.path()) // a running server removes the file before its record
+	return err == nil
 }
 
 // hasIssuedID reports whether an old version was uploaded. The null version can be a file from a shell.

@@ -2,8 +2,10 @@ package private
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -228,4 +230,9 @@ func (s *server) versions(key string) (versions, markers []string) {
 		}
 	}
 	return versions, markers
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return !errors.Is(err, fs.ErrNotExist)
 }

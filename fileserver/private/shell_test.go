@@ -102,9 +102,8 @@ func TestDeletionKeepsPreparedFolders(t *testing.T) {
 	})
 }
 
-func TestOnlyTheRealSnapshotFolderOfZFSIsNotServed(t *testing.T) {
-	dirs := newLayout(t, withXattrs)
-	control := filepath.Join(dirs.objects, "bucket", ".zfs")
+// makeZFSControl creates a folder with a file, which the server takes for the snapshots of ZFS.
+func makeZFSControl(t *testing.T, control string) {
 	must(t, os.MkdirAll(control, 0o700))
 	must(t, os.WriteFile(control+"/a", []byte("old"), 0o600))
 	var stat syscall.Stat_t
@@ -112,6 +111,11 @@ func TestOnlyTheRealSnapshotFolderOfZFSIsNotServed(t *testing.T) {
 	inode := zfsControlInode
 	t.Cleanup(func() { zfsControlInode = inode })
 	zfsControlInode = stat.Ino
+}
+
+func TestOnlyTheRealSnapshotFolderOfZFSIsNotServed(t *testing.T) {
+	dirs := newLayout(t, withXattrs)
+	makeZFSControl(t, filepath.Join(dirs.objects, "bucket", ".zfs"))
 	s := startWithClock(t, dirs).simple
 	must(t, s.Put("copy/.zfs/a", "stored"))
 	s.Want("copy/.zfs/a", "stored")

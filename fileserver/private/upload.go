@@ -3,7 +3,6 @@ package private
 import (
 	"context"
 	"io/fs"
-	"math"
 	"os"
 	"strconv"
 
@@ -14,7 +13,6 @@ import (
 	"github.com/versity/versitygw/s3response"
 
 	"github.com/doorward/doorward/fileserver/durable"
-	"github.com/doorward/doorward/fileserver/internal/multipart"
 )
 
 // upload is the folder of an unfinished multipart upload. It has a file for each part, and the attributes of the object.
@@ -66,11 +64,6 @@ func (b *Backend) CreateMultipartUpload(ctx context.Context, in s3response.Creat
 		return out, explain(err)
 	}
 	return out, b.disk.SyncPath(object.uploads().path())
-}
-
-func (b *Backend) ListMultipartUploads(ctx context.Context, in *s3.ListMultipartUploadsInput) (s3response.ListMultipartUploadsResult, error) {
-	all, err := b.Posix.ListMultipartUploads(ctx, &s3.ListMultipartUploadsInput{Bucket: in.Bucket, Prefix: in.Prefix, MaxUploads: aws.Int32(math.MaxInt32)})
-	return multipart.List(in, all.Uploads), err
 }
 
 func (b *Backend) AbortMultipartUpload(_ context.Context, in *s3.AbortMultipartUploadInput) error {

@@ -34,10 +34,18 @@ func yieldFiles(dir location, yield func(location, error) bool) (continues bool)
 			if !e.IsDir() && !yield(child, nil) {
 				return false
 			}
-			if e.IsDir() && !isHidden(dir.bucket, child.key+"/") && !yieldFiles(child, yield) {
+			if e.IsDir() && !yieldUnlessHidden(child, yield) {
 				return false
 			}
 		}
 	}
 	return err == io.EOF || durable.IsMissing(err) || yield(dir, err)
+}
+
+func yieldUnlessHidden(dir location, yield func(location, error) bool) (continues bool) {
+	hidden, err := isHidden(dir.bucket, dir.key+"/")
+	if err != nil {
+		return yield(dir, err)
+	}
+	return hidden || yieldFiles(dir, yield)
 }

@@ -19,6 +19,8 @@ import (
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/listing"
 )
 
 func isBucketName(name string) bool {
@@ -62,20 +64,10 @@ func (s *server) ListBuckets(ctx context.Context, in s3response.ListBucketsInput
 		ctx.(*fasthttp.RequestCtx).Response.Header.Set(incompleteHeader, "true")
 		err = nil
 	}
-	out.Owner.ID, out.Prefix = in.Owner, in.Prefix
-	for _, name := range names {
-		if name <= in.ContinuationToken || !strings.HasPrefix(name, in.Prefix) {
-			continue
-		}
-		if n := len(out.Buckets.Bucket); n > 0 && n == int(in.MaxBuckets) {
-			out.ContinuationToken = out.Buckets.Bucket[n-1].Name
-			break
-		}
-		if created, err := s.readCreationTime(name); err == nil {
-			out.Buckets.Bucket = append(out.Buckets.Bucket, s3response.ListAllMyBucketsEntry{Name: name, CreationDate: created})
-		}
+	if err != nil {
+		return out, err
 	}
-	return out, err
+	return listing.Buckets(in, names, s.readCreationTime)
 }
 
 // readTop returns the entries of the served directory. With an error, it returns those that it has read last.
@@ -108,7 +100,7 @@ func (s *server) readCreationTime(bucket string) (time.Time, error) {
 		return v.creationTime(), nil
 	}
 	created, err := await(s.topVolume, func() (time.Time, error) { return s.top.readCreationTime(bucket, 0) })
-	if err == errUnavailable {
+	if err != nil && !isMissing(err) {
 		return time.Unix(0, 0), nil
 	}
 	return created, err

@@ -3,6 +3,7 @@
 package shared
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
@@ -32,28 +33,32 @@ func (s *server) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMul
 			return u.complete(in, locks)
 		}
 	}
-	if created := r.findCompleted(in); created != nil {
+	created, failure := r.findCompleted(in)
+	if created != nil {
 		return multipart.NewResult(in, *created), "", nil
 	}
-	return out, "", err
+	return out, "", cmp.Or(failure, err) // the upload may be missing because it is complete
 }
 
 // findCompleted describes the object if an earlier attempt of this completion has created it.
-func (r *request) findCompleted(in *s3.CompleteMultipartUploadInput) *multipart.Content {
+func (r *request) findCompleted(in *s3.CompleteMultipartUploadInput) (*multipart.Content, error) {
 	e, err := r.openObject()
+	if _, isRejection := err.(s3err.S3Error); isRejection {
+		return nil, nil
+	}
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	defer e.file.Close()
 	if !multipart.IsRetry(in, e.record.Upload, e.record.ETag) {
-		return nil
+		return nil, nil
 	}
-	return &multipart.Content{ETag: e.record.ETag, Checksum: e.record.Checksum}
+	return &multipart.Content{ETag: e.record.ETag, Checksum: e.record.Checksum}, nil
 }
 
 func (u *upload) complete(in *s3.CompleteMultipartUploadInput, locks uploadLocks) (out s3response.CompleteMultipartUploadResult, _ string, err error) {
 	r := u.request
-	object := r.findCompleted(in)
+	object, _ := r.findCompleted(in) // at worst, the object is written again
 	if object == nil {
 		object, err = u.assemble(in, locks)
 	} else {
@@ -128,7 +133,7 @@ func (a *assembly) lost(p part) error { return s3err.GetInvalidPartErr(a.id, p.n
 // completion must list all of them, and each must belong where its slot is.
 func (a *assembly) findBase() string {
 	n := len(a.parts)
-	stored, err := a.partNumbers(0)
+	stored, err := multipart.ReadNumbers(a.request.state.FS(), a.dir(), 0)
 	if err != nil || len(stored) != n || stored[n-1] != n {
 		return ""
 	}

@@ -11,13 +11,10 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"slices"
 	"strconv"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 
@@ -152,37 +149,13 @@ func (s *server) UploadPart(ctx context.Context, in *s3.UploadPartInput) (*s3.Up
 	return out, nil
 }
 
-// partNumbers returns the numbers of the parts after a marker, in order.
-func (u *upload) partNumbers(after int) (numbers []int, _ error) {
-	entries, err := fs.ReadDir(u.request.state.FS(), u.dir())
-	for _, e := range entries {
-		if n, err := strconv.Atoi(e.Name()); err == nil && n > after {
-			numbers = append(numbers, n)
-		}
-	}
-	slices.Sort(numbers)
-	return numbers, err
-}
-
 func (s *server) ListParts(ctx context.Context, in *s3.ListPartsInput) (out s3response.ListPartsResult, _ error) {
 	u, err := s.openUpload(ctx, *in.Bucket, *in.Key, *in.UploadId)
 	if err != nil {
 		return out, err
 	}
-	marker, _ := strconv.Atoi(aws.ToString(in.PartNumberMarker)) // versitygw has checked it
-	out = s3response.ListPartsResult{Bucket: *in.Bucket, Key: u.Key, UploadID: u.id, PartNumberMarker: marker, MaxParts: int(aws.ToInt32(in.MaxParts)),
-		StorageClass: types.StorageClassStandard, ChecksumAlgorithm: types.ChecksumAlgorithm(u.Record.Checksum.Algorithm), ChecksumType: types.ChecksumType(u.Record.Checksum.Type)}
-	numbers, err := u.partNumbers(marker)
-	out.IsTruncated = len(numbers) > out.MaxParts
-	for _, n := range numbers[:min(len(numbers), out.MaxParts)] {
-		p, failed := u.readPart(int32(n))
-		err = cmp.Or(err, failed)
-		listed := s3response.Part{PartNumber: n, ETag: p.ETag, Size: p.Size, LastModified: p.Modified}
-		p.Checksum.CopyTo(&listed)
-		out.Parts, out.NextPartNumberMarker = append(out.Parts, listed), n
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		err = s3err.GetNoSuchUploadErr(u.id)
-	}
-	return out, err
+	return multipart.ListParts(in, u.Record.Checksum, u.request.state.FS(), u.dir(), func(number int32) (multipart.Content, time.Time, error) {
+		p, err := u.readPart(number)
+		return p.Content, p.Modified, err
+	})
 }

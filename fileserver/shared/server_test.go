@@ -9,8 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/versity/versitygw/s3response"
+
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/listing"
 	"github.com/doorward/doorward/fileserver/internal/modeltest"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
 	"github.com/doorward/doorward/fileserver/internal/tier"
@@ -87,4 +90,12 @@ func TestModel(t *testing.T) {
 	files := openWithoutRoot(t, Config{Dir: t.TempDir(), Disk: durable.Off, Log: t.Output()})
 	client, _ := servertest.Serve(t, files, servertest.NewConfig(servertest.NewSocket(t)))
 	modeltest.Run(t, modeltest.Server{Client: client})
+}
+
+func TestABucketWhoseStatFailsIsListedWithoutATime(t *testing.T) {
+	s := openWithoutRoot(t, Config{Dir: t.TempDir(), Log: t.Output()})
+	list, err := listing.Buckets(s3response.ListBucketsInput{}, []string{"deleted", "invalid\x00"}, s.readCreationTime)
+	if all := list.Buckets.Bucket; err != nil || len(all) != 1 || all[0].Name != "invalid\x00" || all[0].CreationDate.Unix() != 0 {
+		t.Errorf("the buckets are %v, %v", all, err)
+	}
 }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/google/uuid"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
@@ -171,8 +170,7 @@ func (r *request) readUploads() (uploads []s3response.Upload, _ error) {
 		} else if err != nil {
 			return nil, err
 		}
-		uploads = append(uploads, s3response.Upload{Key: u.Key, UploadID: u.id, Initiated: u.Initiated, StorageClass: types.StorageClassStandard,
-			ChecksumAlgorithm: types.ChecksumAlgorithm(u.Record.Checksum.Algorithm), ChecksumType: types.ChecksumType(u.Record.Checksum.Type)})
+		uploads = append(uploads, multipart.NewUpload(u.Key, u.id, u.Initiated, u.Record.Checksum))
 	}
 	return uploads, nil
 }

@@ -1,0 +1,221 @@
+//go:build amd64 || arm64
+
+package private
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/versity/versitygw/backend/meta"
+	"github.com/versity/versitygw/s3response"
+
+	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/payload"
+)
+
+func TestNoFailedCallOfAStartRemovesALock(t *testing.T) {
+	for name, row := range map[string]struct {
+		store          string
+		hasOnlyObjects bool
+	}{
+		withXattrs:                       {withXattrs, false},
+		withoutXattrs:                    {withoutXattrs, false},
+		"the first start beside objects": {withXattrs, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dirs := newLayout(t, row.store)
+			s := startLocked(t, dirs)
+			id := s.put("a", "content", "")
+			s.stop()
+			reset := func() {
+				if row.hasOnlyObjects {
+					must(t, os.RemoveAll(dirs.metadata))
+				}
+			}
+			reset()
+			failEachCall(t, fileCalls, func() error { return tryStart(dirs) }, func(n int, err error) {
+				defer reset()
+				if errors.Is(err, ErrLostAttributes) {
+					t.Fatalf("call %d: %v", n, err)
+				}
+				files := openIn(t, dirs, durable.Off, t.Output())
+				defer files.Shutdown()
+				if _, err := files.deleteObject(&s3.DeleteObjectInput{Bucket: s.bucket, Key: new("a"), VersionId: &id}, true); err != errLocked {
+					t.Fatalf("after call %d has failed, the deletion of a locked version returns %v", n, err)
+				}
+			})
+		})
+	}
+}
+
+// mergePlainCopy returns an installation with objects that have lost their attributes, as only their witness shows.
+func mergePlainCopy(t *testing.T) layout {
+	from, to := newLayout(t, withXattrs), newLayout(t, withXattrs)
+	startLocked(t, from).stop()
+	must(t, tryStart(to))
+	must(t, os.CopyFS(to.objects, os.DirFS(from.objects)))
+	return to
+}
+
+func TestNoFailedCallOfAStartHidesLostAttributes(t *testing.T) {
+	dirs := mergePlainCopy(t)
+	failEachCall(t, fileCalls, func() error { return tryStart(dirs) }, func(n int, err error) {
+		if err == nil {
+			t.Fatalf("the server starts if call %d fails", n)
+		}
+	})
+}
+
+func TestAnUnreadableWitnessIsKept(t *testing.T) {
+	dirs := mergePlainCopy(t)
+	witnesses, err := filepath.Glob(filepath.Join(dirs.objects, lockDir, witnessPrefix+"*"))
+	must(t, err)
+	for _, name := range witnesses {
+		must(t, os.Chmod(name, 0))
+	}
+	must(t, withoutCapabilities(func() error { return tryStart(dirs) }))
+	for _, name := range witnesses {
+		must(t, os.Chmod(name, 0o600))
+	}
+	if err := tryStart(dirs); !errors.Is(err, ErrLostAttributes) {
+		t.Errorf("the start returned %v", err)
+	}
+}
+
+// recordingStore has the names of the attributes that it has received.
+type recordingStore struct {
+	meta.MetadataStorer
+	Names []string
+}
+
+func (s *recordingStore) StoreAttribute(_ *os.File, path, _, name string, _ []byte) error {
+	s.Names = append(s.Names, path+" "+name)
+	return nil
+}
+
+func TestNoFailedStatChangesTheMigration(t *testing.T) {
+	dirs := newLayout(t, withXattrs)
+	extractLegacyData(t, dirs, true)
+	wantAllOrError(t, "the migration", statCalls, func() (any, error) {
+		store := new(recordingStore)
+		return store, copyLegacyAttributes(dirs, store)
+	})
+}
+
+// wantAllOrError fails each call of a request, which must then have its usual result or return that error.
+func wantAllOrError(t *testing.T, name string, calls []uint32, request func() (any, error)) {
+	t.Helper()
+	describe := func(result any, err error) string {
+		if err != nil {
+			return err.Error()
+		}
+		text, _ := json.Marshal(result)
+		return string(text)
+	}
+	usual := describe(request())
+	var result any
+	failEachCall(t, calls, func() (err error) {
+		result, err = request()
+		return err
+	}, func(n int, err error) {
+		if got := describe(result, err); got != usual && !errors.Is(err, syscall.EIO) {
+			t.Errorf("%s, if call %d fails: %.300s, want %.300s", name, n, got, usual)
+		}
+	})
+}
+
+func TestNoFailedCallGivesAPartOfTheTruth(t *testing.T) {
+	forEachStore(t, func(t *testing.T, dirs layout) {
+		s := startVersioned(t, dirs)
+		s.put("d/a", "one", "")
+		marker := s.put("d/a", "two", "")
+		open, completed := s.simple.Begin("open").SendAll("one", "two"), s.simple.Begin("completed").SendAll("one")
+		must(t, completed.Complete(1))
+		must(t, os.Symlink(t.TempDir(), "bucket/link"))
+		makeZFSControl(t, "bucket/.zfs")
+		b, ctx, limit := s.files, t.Context(), new(int32(10))
+		for name, request := range map[string]func() (any, error){
+			"ListBuckets": func() (any, error) {
+				return b.ListBuckets(ctx, s3response.ListBucketsInput{IsAdmin: true, MaxBuckets: *limit})
+			},
+			"ListObjectsV2": func() (any, error) {
+				return b.ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: s.bucket, MaxKeys: limit})
+			},
+			"ListObjectsV2 with a delimiter": func() (any, error) {
+				return b.ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: s.bucket, MaxKeys: limit, Delimiter: new("/")})
+			},
+			"ListObjectVersions within a key": func() (any, error) {
+				return b.ListObjectVersions(ctx, &s3.ListObjectVersionsInput{Bucket: s.bucket, MaxKeys: limit, KeyMarker: new("d/a"), VersionIdMarker: &marker})
+			},
+			"ListMultipartUploads": func() (any, error) {
+				return b.ListMultipartUploads(ctx, &s3.ListMultipartUploadsInput{Bucket: s.bucket, MaxUploads: limit})
+			},
+			"ListParts": func() (any, error) {
+				return b.ListParts(ctx, &s3.ListPartsInput{Bucket: s.bucket, Key: &open.Key, UploadId: &open.ID, MaxParts: limit})
+			},
+			"a repeated completion": func() (any, error) {
+				out, _, err := b.CompleteMultipartUpload(ctx, completed.Completion(1))
+				return out, err
+			},
+			"a symbolic link": func() (any, error) { return nil, checkPath("bucket/link/a") },
+			"a snapshot":      func() (any, error) { return nil, checkPath("bucket/.zfs/a") },
+		} {
+			wantAllOrError(t, name, fileCalls, request)
+		}
+	})
+}
+
+func TestAFailedStatIsNoConflict(t *testing.T) {
+	s := startWithBucket(t, newLayout(t, withXattrs))
+	b := s.files
+	put := func(key string) error {
+		body := payload.New(strings.NewReader(""), new(int64(0)), &s3.PutObjectInput{}, "CRC32")
+		_, err := b.put(location{"bucket", key}, attributes{}, body, writeConditions{})
+		return err
+	}
+	create := func() error {
+		return b.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: new("other"), CreateBucketConfiguration: &types.CreateBucketConfiguration{}}, []byte("{}"))
+	}
+	for name, write := range map[string]func() error{
+		"a new bucket":            create,
+		"a key below an object":   func() error { return put("a/b/c") },
+		"the folder of an object": func() error { return put("a/") },
+	} {
+		reset := func() {
+			must(t, errors.Join(os.RemoveAll("other"), os.RemoveAll("bucket/a"), os.RemoveAll("bucket/a"+asideSuffix)))
+			s.put("a", "content", "")
+		}
+		reset()
+		failEachCall(t, statCalls, write, func(n int, err error) {
+			if err != nil && !errors.Is(err, syscall.EIO) {
+				t.Errorf("%s, if stat %d fails: %v", name, n, err)
+			}
+			s.want("a", "", "content [] map[]")
+			reset()
+		})
+	}
+}
+
+func TestNoFailedStatRemovesAPreparedFolder(t *testing.T) {
+	s := startWithBucket(t, newLayout(t, withXattrs))
+	must(t, os.Mkdir("bucket/inbox", 0o700))
+	must(t, os.Chmod("bucket/inbox", fs.ModeSetgid|0o770))
+	s.put("inbox/a", "content", "")
+	failEachCall(t, statCalls, func() error {
+		_, err := s.files.deleteObject(&s3.DeleteObjectInput{Bucket: s.bucket, Key: new("inbox/a")}, false)
+		return err
+	}, func(n int, _ error) {
+		if !exists("bucket/inbox") {
+			t.Fatalf("the folder is removed if stat %d fails", n)
+		}
+		s.put("inbox/a", "content", "")
+	})
+}
