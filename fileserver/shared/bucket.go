@@ -116,7 +116,11 @@ func (r *request) isUnassignedBucket() bool {
 		return false
 	}
 	stat, err := r.top.stat(r.bucket)
-	return err == nil && int(stat.Uid) == r.manager().uid && int(stat.Gid) == r.manager().gid
+	return err == nil && r.belongsToManager(&stat)
+}
+
+func (s *server) belongsToManager(stat *unix.Stat_t) bool {
+	return int(stat.Uid) == s.manager().uid && int(stat.Gid) == s.manager().gid
 }
 
 func (s *server) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, _ []byte) error {
@@ -177,8 +181,8 @@ func (r *request) makeBucket() error {
 			return err
 		}
 		defer dir.close()
-		if !r.isUnassignedBucket() { // it has inherited another group
-			return nil
+		if stat, err := dir.describe("."); err != nil || !r.belongsToManager(&stat) { // it has inherited another group
+			return err
 		}
 		return unix.Fchmod(dir.fd, 0o770)
 	})
