@@ -19,7 +19,7 @@ var (
 	// pagesOnReleases are the pages that can describe earlier releases.
 	pagesOnReleases = []string{
 		"reference/README.md", "reference/advisories.md", "reference/old-releases.md", "reference/upgrades.md",
-		"reference/cli.md", "reference/import-formats.md",
+		"reference/cli.md",
 	}
 )
 
