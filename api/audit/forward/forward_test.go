@@ -19,6 +19,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -57,11 +58,7 @@ func TestAWebhookGetsRecordsAndTheToken(t *testing.T) {
 		w.WriteHeader(status)
 	}))
 	defer server.Close()
-	authorities := filepath.Join(t.TempDir(), "ca.pem")
-	if err := os.WriteFile(authorities, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	r := receiver(t, Config{URL: server.URL + "/audit", TokenFile: token, Authorities: authorities})
+	r := receiver(t, Config{URL: server.URL + "/audit", TokenFile: token, Authorities: writeAuthority(t, server)})
 	if err := r.Send(t.Context(), entriesTo(2)); err != nil {
 		t.Fatal(err)
 	}
@@ -93,6 +90,48 @@ func TestARedirectedRecordIsNotDelivered(t *testing.T) {
 			t.Errorf("%d: %v, and the webhook has %q", status, err, got)
 		}
 		server.Close()
+	}
+}
+
+// writeAuthority returns a file with the certificate of a server.
+func writeAuthority(t *testing.T, server *httptest.Server) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "ca.pem")
+	if err := os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func TestAWebhookFollowsNoRedirectFromHTTPSToHTTP(t *testing.T) {
+	var delivered atomic.Int32
+	collector := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if to := r.URL.Query().Get("to"); to != "" {
+			http.Redirect(w, r, to, http.StatusTemporaryRedirect)
+			return
+		}
+		delivered.Add(1)
+	})
+	secure, plain := httptest.NewTLSServer(collector), httptest.NewServer(collector)
+	defer secure.Close()
+	defer plain.Close()
+	via := func(from, to string) string { return from + "/?to=" + url.QueryEscape(to) }
+	for _, row := range []struct {
+		name, url  string
+		isFollowed bool
+	}{
+		{"within HTTPS", via(secure.URL, secure.URL), true},
+		{"from HTTP to HTTPS", via(plain.URL, secure.URL), true},
+		{"from HTTPS to HTTP", via(secure.URL, plain.URL), false},
+		{"back to HTTP", via(plain.URL, via(secure.URL, plain.URL)), false},
+	} {
+		err := receiver(t, Config{URL: row.url, Authorities: writeAuthority(t, secure)}).Send(t.Context(), entriesTo(1))
+		if got := delivered.Swap(0); (got == 1) != row.isFollowed || (err == nil) != row.isFollowed {
+			t.Errorf("%s: %d deliveries, %v", row.name, got, err)
+		}
+		if err != nil && (!strings.Contains(err.Error(), "from HTTPS to HTTP") || errors.Is(err, errRejected)) {
+			t.Errorf("%s: the error must name the cause, and must not skip records: %v", row.name, err)
+		}
 	}
 }
 
@@ -168,6 +207,58 @@ func TestSyslogGetsAMessageForEachRecord(t *testing.T) {
 		if err := errors.Join(<-sent, conn.Close()); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+// The kernel accepts writes to a connection that the server is about to close. With TLS 1.3, even the handshake succeeds.
+func TestRecordsWaitWhileSyslogRejectsConnections(t *testing.T) {
+	certificates := httptest.NewTLSServer(nil)
+	t.Cleanup(certificates.Close)
+	for _, scheme := range []string{"syslog", "syslog+tls"} {
+		t.Run(scheme, func(t *testing.T) {
+			t.Parallel()
+			l, err := net.Listen("tcp", "127.0.0.1:0")
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer l.Close()
+			accept := func(auth tls.ClientAuthType) (net.Conn, error) {
+				conn, err := l.Accept()
+				if err != nil || scheme == "syslog" {
+					return conn, err
+				}
+				secure := tls.Server(conn, &tls.Config{Certificates: certificates.TLS.Certificates, ClientAuth: auth})
+				return secure, secure.Handshake()
+			}
+			m := &memory{log: entriesTo(1), done: func() {}}
+			to := receiver(t, Config{URL: scheme + "://" + l.Addr().String(), Authorities: writeAuthority(t, certificates)})
+			f := &Forwarder{Log: m, Receiver: to, IsLeader: func() bool { return true }, Position: func() uint64 { return m.position }, Advance: m.advance, Logger: slog.New(slog.DiscardHandler)}
+			go func() {
+				if conn, _ := accept(tls.RequireAnyClientCert); conn != nil {
+					conn.Close()
+				}
+			}()
+			_, err = f.forwardBatch(t.Context())
+			if err == nil || m.position != 0 || scheme == "syslog+tls" && !strings.Contains(err.Error(), "certificate required") {
+				t.Fatalf("at record %d after a rejected connection: %v", m.position, err)
+			}
+
+			received := make(chan []byte, 1)
+			go func() {
+				defer close(received)
+				if conn, err := accept(tls.NoClientCert); err == nil {
+					defer conn.Close()
+					fmt.Fprintln(conn, "a greeting is no rejection")
+					text, _ := io.ReadAll(conn)
+					received <- text
+				}
+			}()
+			_, err = f.forwardBatch(t.Context())
+			to.Close()
+			if text := <-received; err != nil || m.position != 1 || !strings.Contains(string(text), `"sequence":1,`) {
+				t.Errorf("at record %d after the repair, the server has %q: %v", m.position, text, err)
+			}
+		})
 	}
 }
 

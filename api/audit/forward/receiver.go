@@ -132,8 +132,11 @@ func (w *webhookReceiver) Send(ctx context.Context, entries []audit.Entry) error
 	return nil
 }
 
-// checkRedirect follows a redirect only if it preserves the POST and its body. Most redirects change the method to GET.
+// checkRedirect follows a redirect only if it preserves the POST and its body, and TLS. Most redirects change the method to GET.
 func checkRedirect(next *http.Request, before []*http.Request) error {
+	if before[len(before)-1].URL.Scheme == "https" && next.URL.Scheme != "https" {
+		return errors.New("a redirect from HTTPS to HTTP is not followed; set audit.forward.url to the final HTTPS URL")
+	}
 	if next.Method != http.MethodPost || len(before) >= 10 {
 		return http.ErrUseLastResponse
 	}

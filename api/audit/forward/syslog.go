@@ -1,11 +1,13 @@
 package forward
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/url"
 	"os"
@@ -27,6 +29,8 @@ var syslogTransports = map[string]transport{
 const (
 	// priority is facility 13, log audit, with severity 6, informational.
 	priority = 13*8 + 6
+	// rejectionWait is how long the server has to reject a new connection before records are written to it.
+	rejectionWait = time.Second
 	// maxDatagram is the size, in bytes, to which longer datagrams are truncated.
 	maxDatagram = 60_000
 	// localTime is the timestamp format that local daemons expect, in the local time zone.
@@ -101,8 +105,24 @@ func (s *syslogReceiver) connect(ctx context.Context) (err error) {
 	}
 	if err != nil {
 		s.conn = nil // no typed nil
+		return err
 	}
-	return err
+	if s.network == "tcp" {
+		return s.awaitRejection()
+	}
+	return nil
+}
+
+// awaitRejection returns an error if the server closes a new connection within rejectionWait. Writes to such a connection
+// succeed, and so does a TLS 1.3 handshake without a required client certificate.
+func (s *syslogReceiver) awaitRejection() error {
+	_ = s.conn.SetReadDeadline(time.Now().Add(rejectionWait))
+	_, err := io.Copy(io.Discard, s.conn)
+	if errors.Is(err, os.ErrDeadlineExceeded) && s.isOpen() {
+		return nil
+	}
+	s.Close()
+	return fmt.Errorf("the syslog server at %s closed a new connection; check that it admits this node without a client certificate: %w", s.address, cmp.Or(err, io.EOF))
 }
 
 // isOpen reports whether the server has sent nothing but TLS messages, such as session tickets. A timeout alone does
