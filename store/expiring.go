@@ -22,7 +22,7 @@ func checkExpiringKeys(v *state.View, now iam.Time) []health.Finding {
 	}
 	keys := 0
 	for key := range v.AccessKeys("") {
-		if ends := authz.KeyExpires(key, set); key.Status == iam.Active && now < ends && ends < now+expiringIn {
+		if ends := authz.KeyExpires(key, set); key.Status == iam.Active && ends != key.Expires && now < ends && ends < now+expiringIn {
 			keys++
 		}
 	}

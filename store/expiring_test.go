@@ -23,6 +23,12 @@ func TestKeysThatTheSettingsEndSoonAreTold(t *testing.T) {
 	if told := checkExpiringKeys(v, 95*day); len(told) != 1 || !strings.HasPrefix(told[0].Cause, "1 access keys expire") {
 		t.Errorf("told %q", told)
 	}
+	link, later := key("AKIALINK", 90*day, iam.Active), key("AKIALATER", 10*day, iam.Active)
+	link.AccessKey.Expires = 96 * day
+	later.AccessKey.Expires = 101 * day
+	if told := checkExpiringKeys(v.Apply(3, []iam.Change{link, later}), 95*day); len(told) != 1 || !strings.HasPrefix(told[0].Cause, "2 access keys expire") {
+		t.Errorf("a key counts only if the setting expires it before its own expiration: %q", told)
+	}
 	if told := checkExpiringKeys(v, 120*day); told != nil {
 		t.Errorf("when it is over: %q", told)
 	}
