@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/internal/health"
 )
@@ -71,10 +72,10 @@ func withholdConditions(all []*dto.Metric) (open []*dto.Metric) {
 	return open
 }
 
-// hasTenants reports whether there is an account other than the operator's.
+// hasTenants reports whether there is an account other than the operator's and the access log's.
 func hasTenants(v *state.View) bool {
 	for account := range v.Accounts("") {
-		if account.ID != v.Store().Account {
+		if account.ID != v.Store().Account && !v1.IsAccessLogAccount(account.ID) {
 			return true
 		}
 	}

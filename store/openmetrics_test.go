@@ -81,6 +81,10 @@ func TestHasTenants(t *testing.T) {
 	if hasTenants(alone) || !hasTenants(alone.Apply(2, []iam.Change{{Account: &iam.Account{ID: "111122223333", Name: "physics"}}})) {
 		t.Error("tenants are accounts beside the operator's")
 	}
+	logged := alone.Apply(2, []iam.Change{{Account: &iam.Account{ID: state.AccessLogAccounts + "0", Name: "access-log"}}})
+	if hasTenants(logged) || !hasTenants(logged.Apply(3, []iam.Change{{Account: &iam.Account{ID: "111122223333", Name: "physics"}}})) {
+		t.Error("the account of the access log is no tenant, and hides none")
+	}
 }
 
 func TestTenantsSeeOnlyThatSomeConditionHolds(t *testing.T) {
