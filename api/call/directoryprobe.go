@@ -2,17 +2,19 @@ package call
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
+	"github.com/doorward/doorward/api/ldap"
 	"github.com/doorward/doorward/api/nodeapi"
 )
 
 const (
 	directoryProbeTimeout = 2 * time.Second
 	// The times for which a result is reused. Frequent binds with an outdated password could lock the lookup account.
-	goodProbeLifetime   = 30 * time.Second
-	failedProbeLifetime = 10 * time.Minute
+	probeLifetime         = 30 * time.Second
+	rejectedProbeLifetime = 10 * time.Minute
 )
 
 // directoryProbe is the last result of [Node.ProbeDirectory].
@@ -38,9 +40,9 @@ func (n *Node) ProbeDirectory(ctx context.Context, d nodeapi.Directory, mayReuse
 	if ctx.Err() != nil { // the result says nothing about the directory
 		return err
 	}
-	lifetime := goodProbeLifetime
-	if err != nil {
-		lifetime = failedProbeLifetime
+	lifetime := probeLifetime
+	if errors.Is(err, ldap.ErrLookupRejected) {
+		lifetime = rejectedProbeLifetime
 	}
 	last.Lock()
 	defer last.Unlock()

@@ -126,7 +126,11 @@ func (d *Directory) bindLookup(conn *ldap.Conn, s server) error {
 			return fmt.Errorf("%w: %w", ErrUnreachable, err)
 		}
 	}
-	if err := conn.Bind(d.config.LookupDN, d.config.LookupPassword); err != nil {
+	err := conn.Bind(d.config.LookupDN, d.config.LookupPassword)
+	if ldap.IsErrorWithCode(err, ldap.LDAPResultInvalidCredentials) {
+		return fmt.Errorf("%w: bind as the lookup account: %w", ErrLookupRejected, err)
+	}
+	if err != nil {
 		return fmt.Errorf("%w: bind as the lookup account: %w", ErrUnreachable, err)
 	}
 	return nil
