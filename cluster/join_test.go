@@ -3,6 +3,9 @@ package cluster
 import (
 	"context"
 	"errors"
+	"io"
+	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -46,5 +49,27 @@ func TestAJoinStopsAskingAMemberThatIsGone(t *testing.T) {
 	err := joiner.requestJoin(ctx, "gone", w.newAddress(), peer.Change{Op: peer.Join})
 	if !errors.Is(err, peer.ErrUnreachable) || ctx.Err() != nil {
 		t.Errorf("the request ends with %v, and its context with %v", err, ctx.Err())
+	}
+}
+
+func TestAJoinNamesTheAddressThatTheLeaderCannotReach(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	w := newTown(t)
+	w.cluster(1)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	c := w.config(1)
+	c.Advertise = w.newAddress()
+	c.Timeout = time.Second
+	c.Logger = slog.New(slog.NewTextHandler(io.Discard, &slog.HandlerOptions{Level: slog.LevelError, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+		if a.Key == "address" && a.Value.String() == c.Advertise {
+			cancel()
+		}
+		return a
+	}}))
+	err := start(t, c).Join(ctx, []string{w.nodes[0].Address()})
+	if !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "reach this node at "+c.Advertise) {
+		t.Errorf("the join must log its address while it waits, and repeat it in the error: %v", err)
 	}
 }

@@ -187,13 +187,18 @@ func (n *membership) promote(ctx context.Context, m raft.Member, force bool, con
 }
 
 // remove takes a member out. A voter goes only if a majority of those that remain
-// is well, because otherwise nothing could be written any more.
+// is well, because otherwise nothing could be written any more. No member takes the only copy of the audit log along.
 func (n *membership) remove(ctx context.Context, m raft.Member, force bool, members []raft.Member, configuration uint64) error {
 	if m.Voter && !force {
 		n.askAll(ctx, members) // this node may lead only since now
 		voters, well := n.without(m.ID, members)
 		if well < voters/2+1 {
 			return fmt.Errorf("%w: without %s, %d of %d voters would be healthy, and %d are needed; repair the unhealthy voters first, or use force", ErrMember, m.ID, well, voters, voters/2+1)
+		}
+	}
+	if !force {
+		if err := n.checkAuditCopied(ctx, m); err != nil {
+			return err
 		}
 	}
 	return n.raft.Remove(ctx, m.ID, configuration)
@@ -300,9 +305,13 @@ func (n *membership) requestJoin(ctx context.Context, id, address string, c peer
 
 // awaitState waits until the log has brought the cluster's state.
 func (n *membership) awaitState(ctx context.Context) error {
+	hint := time.AfterFunc(2*n.cfg.Timeout, func() {
+		n.log.Error("the leader has sent no state yet; check that it can resolve and reach this node", "address", n.mesh.Address())
+	})
+	defer hint.Stop()
 	for n.View().Store().ClusterID == "" {
 		if !wait(ctx, n.feed.News()) {
-			return fmt.Errorf("cluster: joined, but the state has not arrived yet: %w", ctx.Err())
+			return fmt.Errorf("cluster: joined, but the state has not arrived yet: %w; check that the leader can resolve and reach this node at %s (peer.advertise)", ctx.Err(), n.mesh.Address())
 		}
 	}
 	return nil
@@ -311,6 +320,11 @@ func (n *membership) awaitState(ctx context.Context) error {
 // Leave takes this node out of its cluster for good: leadership goes to another,
 // then the leader removes it. The data directory is of no use afterwards.
 func (n *membership) Leave(ctx context.Context, force bool) error {
+	if !force { // before leadership moves, and because a leader of an earlier release does not check
+		if err := n.checkAuditCopied(ctx, raft.Member{ID: n.ID()}); err != nil {
+			return err
+		}
+	}
 	if err := n.handOver(ctx); err != nil && !force {
 		return err
 	}
