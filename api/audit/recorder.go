@@ -22,6 +22,9 @@ const (
 	batchTimeout = 5 * time.Second
 )
 
+// ErrUnconfirmed means that records were proposed, and may have been committed. A node that leaves its cluster gets no confirmation.
+var ErrUnconfirmed = errors.New("audit: the record is not confirmed")
+
 // Recorder is the interface through which one node's API writes and reads the audit log. The record of a change
 // is part of that change's Raft entry. Records of other calls are batched into entries that [Recorder.Run]
 // proposes. Until all nodes support the cluster's audit log, the node writes a local log of its own calls
@@ -33,7 +36,7 @@ type Recorder struct {
 	Store *Store
 	// Shared reports whether all nodes support the cluster's audit log.
 	Shared func() bool
-	// Propose appends records to the cluster's audit log.
+	// Propose appends records to the cluster's audit log. If the outcome is unknown, the error is [ErrUnconfirmed].
 	Propose func(context.Context, [][]byte) error
 
 	mu      sync.Mutex // guards the rest

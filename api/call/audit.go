@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -56,10 +57,16 @@ func (c *Call) record(label string, code iam.Code) {
 	}
 	r := c.entry(label, code)
 	r.Index, r.Before, r.After = c.Index, c.before, c.after
-	if err := log.Append(context.WithoutCancel(c.Context), r, code == "" && c.writes); err != nil {
-		c.Node.Log.Error("a call could not be recorded in the audit log",
-			slog.String("request", c.ID), slog.String("action", label), slog.String("caller", string(c.Caller.ARN)), slog.Any("error", err))
+	err := log.Append(context.WithoutCancel(c.Context), r, code == "" && c.writes)
+	if err == nil {
+		return
 	}
+	about := c.Node.Log.With(slog.String("request", c.ID), slog.String("action", label), slog.String("caller", string(c.Caller.ARN)))
+	if errors.Is(err, audit.ErrUnconfirmed) {
+		about.Warn("cannot confirm that a call is in the audit log", slog.Any("reason", err))
+		return
+	}
+	about.Error("a call could not be recorded in the audit log", slog.Any("error", err))
 }
 
 func (c *Call) entry(label string, code iam.Code) audit.Record {
