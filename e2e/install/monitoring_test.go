@@ -13,9 +13,9 @@ import (
 // alternatives are the values of a label that a query asks for.
 var alternatives = regexp.MustCompile(`=~"([\w-]+(?:\|[\w-]+)+)"`)
 
-// TestPrometheusAndDashboardWorkAsTheyAre has Debian's Prometheus scrape three nodes with TLS and a
-// sidecar with the configuration of deploy/prometheus, unchanged, and asks it every query of the
-// dashboard: testdata/monitoring.sh. It needs root, for a network and an /etc of its own.
+// TestPrometheusAndDashboardWorkAsTheyAre has Debian's Prometheus scrape three nodes with TLS, a
+// sidecar and a gateway with the configuration of deploy/prometheus, unchanged, and asks it every query of the
+// dashboard, also after all nodes have stopped: testdata/monitoring.sh. It needs root, for a network and an /etc of its own.
 func TestPrometheusAndDashboardWorkAsTheyAre(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("prometheus"); err != nil || os.Getuid() != 0 {
@@ -27,16 +27,30 @@ func TestPrometheusAndDashboardWorkAsTheyAre(t *testing.T) {
 	}
 	var dashboard struct {
 		Panels []struct {
-			Title   string
-			Targets []struct{ Expr string }
+			Type, Title string
+			Targets     []struct {
+				RefID, Expr string
+				Instant     bool
+			}
 		}
 	}
 	if err := json.Unmarshal(text, &dashboard); err != nil {
 		t.Fatal(err)
 	}
 	var queries []string
+	dir := t.TempDir()
 	for _, panel := range dashboard.Panels {
 		for _, target := range panel.Targets {
+			if panel.Type == "stat" && !target.Instant {
+				t.Errorf("%s is a range query, so it shows its last value after all nodes have stopped", panel.Title)
+			}
+			name := panel.Title + " " + target.RefID
+			if err := os.WriteFile(filepath.Join(dir, name), []byte(target.Expr), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			if name == "Active conditions B" { // it has a value only while a target is down
+				continue
+			}
 			queries = append(queries, target.Expr)
 			if several := alternatives.FindStringSubmatch(target.Expr); several != nil { // each has to be there
 				for one := range strings.SplitSeq(several[1], "|") {
@@ -52,7 +66,6 @@ func TestPrometheusAndDashboardWorkAsTheyAre(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "queries"), []byte(strings.Join(queries, "\n")+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
