@@ -230,12 +230,16 @@ func (s seed) WriteTo(w io.Writer) (int64, error) {
 		return 0, err
 	}
 	head := s.machine.Audit().Head
+	until := cmp.Or(s.attached.Current, s.backup.Header.Time)
 	if log := s.cfg.Audit; log != nil {
 		if err := log.Open(); err != nil {
 			return 0, err
 		}
 		err := errors.Join(log.Put(s.backup.Records), log.Put([]iam.AuditRecord{{AuditHead: head}}))
 		s.machine.ContinueAudit(log.Place())
+		if err == nil {
+			err = s.cfg.recordOffline(s.machine, Operation{Action: "Restore", Until: until})
+		}
 		if err = errors.Join(err, log.Close()); err != nil {
 			return 0, err
 		}
@@ -243,7 +247,7 @@ func (s seed) WriteTo(w io.Writer) (int64, error) {
 	// The snapshot is the commit point, so it is written last: a restore interrupted earlier can be repeated, and a
 	// node that has the state also has the record of which cluster it belongs to.
 	origin := lineage.Origin{
-		Fork: mesh.Fork{Last: head, Committed: head}, Forked: mesh.Earliest(s.attached.Forked, cmp.Or(s.attached.Current, s.backup.Header.Time)),
+		Fork: mesh.Fork{Last: head, Committed: head}, Forked: mesh.Earliest(s.attached.Forked, until),
 		Replaced: lineage.ListReplaced(s.backup.View, s.attached.Replaced), Dropped: recovery.AddressesOf(s.attached.Members),
 	}
 	if err := errors.Join(s.past.Save(s.machine.View().Store(), origin), s.writeRecord(s.recordOf(s.keys.Load()))); err != nil {

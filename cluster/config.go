@@ -121,6 +121,9 @@ type Config struct {
 	// Audit keeps the audit log of the store; nil: this node has none.
 	Audit AuditLog
 
+	// EncodeOperation returns the audit record of an operation, a JSON object on one line; nil: operations have none.
+	EncodeOperation func(Operation) []byte
+
 	// History keeps what was changed; nil: this node keeps none.
 	History *changes.Log
 

@@ -51,7 +51,9 @@ func Open(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	begun, err := takeover.ExecuteOrder(cfg.Dir, cfg.Records, func() error {
-		_, _, err := recoverLog(cfg) // the takeover has checked that there is no quorum
+		unrecorded := cfg
+		unrecorded.EncodeOperation = nil    // a takeover has its own audit record
+		_, _, err := recoverLog(unrecorded) // the takeover has checked that there is no quorum
 		return err
 	})
 	if err != nil {

@@ -45,7 +45,12 @@ func (n *Node) ReplaceRootKey(ctx context.Context) (RootKey, error) {
 	replace.Commands = append(replace.Commands, iam.CreateAccessKey{
 		Key: iam.AccessKey{ID: key.ID, Secret: sealed, Owner: root, Status: iam.Active, Created: now},
 	})
-	result, err := n.Propose(ctx, iam.Envelope{Command: replace, Request: newRequest(), Actor: n.actor(), Time: now})
+	var command iam.Command = replace
+	if n.cfg.recordsOperations(v) {
+		record := n.cfg.EncodeOperation(Operation{Action: "ReplaceRootKey", Node: n.ID(), Issued: []iam.AccessKeyID{key.ID}})
+		command = iam.Recorded{Record: record, Command: replace}
+	}
+	result, err := n.Propose(ctx, iam.Envelope{Command: command, Request: newRequest(), Actor: n.actor(), Time: now})
 	switch {
 	case err != nil:
 		return RootKey{}, err

@@ -60,7 +60,15 @@ type Record struct {
 
 // Changes reports whether the call has changed something. One that gives temporary credentials changes nobody.
 func (r *Record) Changes() bool {
-	return r.Index != 0 && !beginsSession(r.Action)
+	return r.Index != 0 && !beginsSession(r.Action) || r.Outcome == "ok" && slices.Contains(clusterChanges, r.Action)
+}
+
+// clusterChanges are the actions that change the cluster's members or keys, or replace its state. Their records have no index.
+var clusterChanges = []string{
+	"POST /v1/cluster/members/{id}/promote", "POST /v1/cluster/members/{id}/remove", "POST /v1/cluster/leave", "POST /v1/cluster/keep",
+	"POST /v1/cluster/rotate", "POST /v1/cluster/gossip/rotate",
+	"POST /v1/cluster/authorities/stage", "POST /v1/cluster/authorities/use", "POST /v1/cluster/authorities/drop",
+	"Restore", "Recover", "Takeover", "Rejoin",
 }
 
 // beginsSession reports whether a call gives temporary credentials.

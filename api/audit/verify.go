@@ -25,6 +25,8 @@ func isThere(name string) bool {
 type Summary struct {
 	Records     uint64 `json:"records"`
 	First, Last string `json:",omitempty"` // times
+	// FirstSequence is the sequence number of the oldest record. Above 1, earlier records were deleted or never copied.
+	FirstSequence uint64 `json:"first_sequence"`
 	// Head is the hash of the last record: kept elsewhere, it proves later that
 	// nothing up to here was changed.
 	Head Hash `json:"-"`
@@ -146,6 +148,9 @@ func (c *chain) link(text []byte) error {
 	c.sequence, c.summary.Head = r.Sequence, want
 	c.summary.Records++
 	c.summary.Last = r.Time
+	if c.summary.Records == 1 {
+		c.summary.FirstSequence = r.Sequence
+	}
 	if c.summary.First == "" {
 		c.summary.First = r.Time
 	}

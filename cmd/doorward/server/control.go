@@ -14,7 +14,6 @@ import (
 	"net"
 	"net/http"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/doorward/doorward/api/audit"
@@ -117,7 +116,7 @@ func planRejoin(ctx context.Context, node *cluster.Node) (Rejoin, error) {
 	r, err := rejoinOf(node.Takeover.PlanRejoin(ctx, func(record iam.AuditRecord) {
 		var call audit.Record
 		switch {
-		case json.Unmarshal(record.Text, &call) != nil || !call.Changes() && !changesCluster(&call):
+		case json.Unmarshal(record.Text, &call) != nil || !call.Changes():
 		case len(lost) == maxLostChanges:
 			more++
 		default:
@@ -126,11 +125,6 @@ func planRejoin(ctx context.Context, node *cluster.Node) (Rejoin, error) {
 	}))
 	r.Lost, r.More = lost, more
 	return r, err
-}
-
-// changesCluster reports whether a call changed the cluster's members or keys. The record of such a call has no index.
-func changesCluster(call *audit.Record) bool {
-	return call.Outcome == "ok" && strings.HasPrefix(call.Action, "POST /v1/cluster/")
 }
 
 func newNodeStatus(s cluster.Survey) (is nodeStatus) {

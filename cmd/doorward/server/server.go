@@ -81,6 +81,7 @@ func clusterConfig(settings *config.Server, version string, log *slog.Logger) (c
 	}
 	kept := records(settings)
 	c.Audit = audit.NewStore(kept.Dir, kept.Keep)
+	c.EncodeOperation = encodeOperation
 	c.History = changes.New(filepath.Join(settings.Data, historyDir), changes.Retention{
 		Age: time.Duration(settings.History.KeepDays) * 24 * time.Hour, Size: int64(settings.History.KeepMiB) << 20,
 	})
