@@ -50,19 +50,19 @@ func (s *started) operations(t *testing.T) (all []Operation) {
 }
 
 // stoppedWithRecords returns the configuration and a backup of a stopped node that has five audit records and a tenant.
-func stoppedWithRecords(t *testing.T, w *town) (c Config, backup []byte, check func(*started)) {
+func stoppedWithRecords(t *testing.T, w *town) (c Config, backup []byte, tenant *tenanttest.Tenant) {
 	t.Helper()
 	c = w.config(0)
 	c.Raft.TrailingLogs = 1
 	s, _ := newStore(t, operated(c))
-	tenant := tenanttest.Start(t, s.forTenant())
+	tenant = tenanttest.Start(t, s.forTenant())
 	s.records(t, 5)
 	var saved bytes.Buffer
 	if err := errors.Join(s.WriteSnapshot(t.Context(), &saved, false), s.raft.TakeSnapshot(t.Context())); err != nil {
 		t.Fatal(err)
 	}
 	s.stop(t)
-	return c, saved.Bytes(), func(s *started) { tenant.Check(s.forTenant()) }
+	return c, saved.Bytes(), tenant
 }
 
 // The joining node cannot encode operations, like a node of an earlier release.
@@ -73,7 +73,7 @@ func TestEveryNodeHasTheRecordOfARestoreOrRecovery(t *testing.T) {
 		t.Run(action, func(t *testing.T) {
 			t.Parallel()
 			w := newTown(t)
-			c, backup, checkTenant := stoppedWithRecords(t, w)
+			c, backup, tenant := stoppedWithRecords(t, w)
 			var err error
 			if action == "Restore" {
 				c = w.config(1)
@@ -86,7 +86,7 @@ func TestEveryNodeHasTheRecordOfARestoreOrRecovery(t *testing.T) {
 			}
 			start(t, operated(c)).stop(t) // a restart neither repeats nor loses the record
 			first, second := start(t, operated(c)), start(t, recording(w.config(2)))
-			checkTenant(first)
+			tenant.Check(first.forTenant())
 			first.records(t, 1)
 			if err := second.Join(t.Context(), []string{first.Address()}); err != nil {
 				t.Fatal(err)
@@ -107,7 +107,7 @@ func TestEveryNodeHasTheRecordOfARestoreOrRecovery(t *testing.T) {
 
 func TestARepeatedRecoveryHasOneRecord(t *testing.T) {
 	t.Parallel()
-	c, _, checkTenant := stoppedWithRecords(t, newTown(t))
+	c, _, tenant := stoppedWithRecords(t, newTown(t))
 	failing := operated(c)
 	disk := &smallDisk{AuditLog: failing.Audit}
 	disk.full.Store(true)
@@ -120,7 +120,7 @@ func TestARepeatedRecoveryHasOneRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := start(t, operated(c))
-	checkTenant(s)
+	tenant.Check(s.forTenant())
 	s.records(t, 1)
 	if got := s.operations(t); len(got) != 1 || got[0].Sequence != 6 || s.whole(t) != 7 {
 		t.Errorf("%d records with the operations %+v", s.whole(t), got)
@@ -129,7 +129,7 @@ func TestARepeatedRecoveryHasOneRecord(t *testing.T) {
 
 func TestTheRecordOfARecoveryCountsTheRecordsThatTheNodeLacks(t *testing.T) {
 	t.Parallel()
-	c, _, checkTenant := stoppedWithRecords(t, newTown(t))
+	c, _, tenant := stoppedWithRecords(t, newTown(t))
 	dir := filepath.Join(c.Dir, "audit")
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
@@ -138,7 +138,7 @@ func TestTheRecordOfARecoveryCountsTheRecordsThatTheNodeLacks(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := start(t, operated(c))
-	checkTenant(s)
+	tenant.Check(s.forTenant())
 	s.records(t, 1)
 	if got := s.operations(t); len(got) != 1 || got[0].Missing != 5 {
 		t.Errorf("the operations are %+v", got)
