@@ -170,8 +170,16 @@ func (l *Log) reopen(change func() error) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if err := l.changeFilesLocked(change); err != nil {
+		l.broken = fmt.Errorf("%w; check the disk, and restart this node", err)
+		l.err = l.broken
+	}
+	return l.broken
+}
+
+func (l *Log) changeFilesLocked(change func() error) error {
 	if err := errors.Join(l.file.Close(), change(), tidy(l.dir)); err != nil {
-		return fmt.Errorf("audit: %w", err)
+		return err
 	}
 	l.file = nil
 	names, err := segments(l.dir)

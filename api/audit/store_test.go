@@ -7,9 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/subprocess"
 )
 
 // history returns records as the replicas make them, from the first on.
@@ -202,4 +204,52 @@ func TestTheFilesOfAnotherStoreAreLeftAlone(t *testing.T) {
 	if s.Place() != history(3)[2].AuditHead {
 		t.Error("it was written to")
 	}
+}
+
+// makeUnreadable replaces a path by a link to itself, which not even root can open.
+func makeUnreadable(t *testing.T, path string) (restore func()) {
+	t.Helper()
+	aside := filepath.Join(t.TempDir(), "aside")
+	if err := errors.Join(os.Rename(path, aside), os.Symlink(path, path)); err != nil {
+		t.Fatal(err)
+	}
+	return func() {
+		if err := errors.Join(os.Remove(path), os.Rename(aside, path)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestAnUnreadableFolderIsNoEmptyLog(t *testing.T) {
+	if subprocess.Delegate(t) {
+		return
+	}
+	s := openStore(t, t.TempDir())
+	put(t, s, history(3))
+	subprocess.WithoutDescriptors(t, func() {
+		if names, err := files(s.dir); !errors.Is(err, syscall.EMFILE) {
+			t.Errorf("the files are %v: %v", names, err)
+		}
+	})
+}
+
+func TestAFailedRewindNamesItsCauseUntilARestart(t *testing.T) {
+	dir, all := t.TempDir(), history(5)
+	s := openStore(t, dir)
+	put(t, s, all[:4])
+	restore := makeUnreadable(t, s.log.file.Name())
+	rewinding := s.Rewind(2)
+	restore()
+	for i, err := range []error{rewinding, s.Err(), s.Sync(), s.Put(all[2:]), s.Sync()} {
+		if !errors.Is(err, syscall.ELOOP) || !strings.Contains(err.Error(), "restart this node") {
+			t.Errorf("call %d returns %v", i, err)
+		}
+	}
+	_ = s.Close()
+	s = openStore(t, dir)
+	if err := s.Rewind(2); err != nil {
+		t.Fatal(err)
+	}
+	put(t, s, all[2:])
+	holds(t, dir, s, all[4].AuditHead, 5)
 }
