@@ -24,7 +24,7 @@ func (n *upkeep) historyLoop(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		err := errors.Join(n.cfg.History.Sync(), n.fetchHistory(ctx), n.repairHistory(ctx), n.cfg.History.Forget(), n.resealHistory())
+		err := errors.Join(n.replica.Flush(), n.cfg.History.Sync(), n.fetchHistory(ctx), n.repairHistory(ctx), n.cfg.History.Forget(), n.resealHistory())
 		if err == nil {
 			failed = 0
 			continue
@@ -124,7 +124,7 @@ func (n *store) fetchRange(ctx context.Context, after, through iam.Index) (parts
 // fetching older changes from another node. Secrets that no key of this node can decrypt are dropped.
 func (n *upkeep) resealHistory() error {
 	k := n.keys.Load()
-	if k == nil || n.sealedWith == k.seal.ID() || !n.replica.secrets.read.Load() { // entries still to be replayed have other secrets
+	if k == nil || n.sealedWith == k.seal.ID() || !n.replica.secrets.read.Load() || n.replica.Err() != nil { // entries still to be replayed or written have other secrets
 		return nil
 	}
 	err := n.cfg.History.Rewrite(func(e *iam.HistoryEntry) (changed bool) {

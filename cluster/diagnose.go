@@ -80,6 +80,7 @@ func (m *MemberState) DiagnoseFiles() (all []health.Finding) {
 	default:
 		all = append(all, health.HistoryDamaged.New("%d files have not been repaired, first %s", len(damaged), damaged[0].Path))
 	}
+	all = append(all, health.HistoryUnwritable.When(m.Faults.HistoryError)...)
 	if m.Faults.ForwardingFails {
 		all = append(all, health.AuditForwardingFailing.New("it cannot forward the audit log to audit.forward.url"))
 	}

@@ -23,6 +23,9 @@ func (n *store) Faults() peer.Faults {
 	if n.cfg.History != nil {
 		f.DamagedHistory = n.cfg.History.Damage()
 	}
+	if err := n.replica.Err(); err != nil {
+		f.HistoryError = err.Error()
+	}
 	if n.cfg.FindDrift != nil {
 		f.Drift = health.Encode(n.cfg.FindDrift(), iam.MaxStatusText)
 	}

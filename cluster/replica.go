@@ -77,8 +77,12 @@ func size(e raft.Entry) (n int) {
 	return n
 }
 
-// Snapshot captures the machine, which costs nothing.
-func (r *replica) Snapshot() (raft.Snapshot, error) {
+// Snapshot captures the machine, which costs nothing. It fails while the history lacks changes, so that a restart can replay them.
+func (r *replica) Snapshot() (_ raft.Snapshot, err error) {
+	r.raft.TimeWrite("history", func() { err = r.Flush() }, r.History.IsProgressing)
+	if err != nil {
+		return nil, err
+	}
 	return snapshot{r.machine.Snapshot(), r.audit, r.History}, nil
 }
 

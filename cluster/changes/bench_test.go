@@ -35,7 +35,7 @@ func BenchmarkRemember(b *testing.B) {
 	for _, f := range l.segments {
 		size += f.size
 	}
-	if w.lastWriteFailed || size == 0 {
+	if w.Err() != nil || size == 0 {
 		b.Fatal("nothing was written")
 	}
 	b.ReportMetric(float64(size)/float64(b.N), "disk-B/op")

@@ -97,7 +97,7 @@ func (l *Log) clearDamageLocked(n int) {
 // checkSizeLocked records whether a file is missing or short, and reports whether it is known to be damaged.
 func (l *Log) checkSizeLocked(n int) (isDamaged bool) {
 	f := &l.segments[n]
-	if info, err := os.Stat(l.segmentPath(f.prevIndex)); f.size > 0 && !platform.IsShortage(err) && (err != nil || info.Size() < f.size) {
+	if info, err := os.Stat(l.segmentPath(f.prevIndex)); f.size > 0 && !platform.IsFileFailure(err) && (err != nil || info.Size() < f.size) {
 		l.markDamagedLocked(n)
 	}
 	return f.damage != nil

@@ -52,11 +52,11 @@ func (l *Log) saveManifest() error {
 }
 
 // applyManifest adds the listed files that were not found to the segments, and gives short files their listed size. It ignores a
-// manifest that is unreadable or omits a file: an earlier release, which writes none, may have changed the folder since.
+// manifest that is undecodable or omits a file: an earlier release, which writes none, may have changed the folder since.
 func (l *Log) applyManifest() error {
 	var m manifest
 	b, err := os.ReadFile(l.manifestPath())
-	if platform.IsShortage(err) {
+	if platform.IsFileFailure(err) {
 		return err
 	}
 	if err != nil || json.Unmarshal(b, &m) != nil || !m.isValid() {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/platform"
 )
 
 // resealed holds the secrets of entries that the Raft log is about to replay. The history may have re-encrypted them with a newer
@@ -19,10 +20,13 @@ type secretAt struct {
 	before  bool // in the record before the change
 }
 
-// secretsAfter returns the secrets of all readable entries after an index.
-func (l *Log) secretsAfter(index iam.Index) resealed {
+// secretsAfter returns the secrets of the entries after an index, back to the newest damaged file.
+func (l *Log) secretsAfter(index iam.Index) (resealed, error) {
 	all := resealed{}
 	for e, err := range l.Backward(^iam.Index(0)) {
+		if platform.IsFileFailure(err) {
+			return nil, err
+		}
 		if err != nil || e.Index <= index {
 			break
 		}
@@ -32,7 +36,7 @@ func (l *Log) secretsAfter(index iam.Index) resealed {
 			}
 		})
 	}
-	return all
+	return all, nil
 }
 
 // restoreSecrets puts the saved secrets back into a replayed entry. Each secret is used once.

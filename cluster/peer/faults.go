@@ -18,6 +18,8 @@ type Faults struct {
 	DamagedSnapshot string
 	// DamagedHistory lists the history files that are damaged or missing and have not been repaired yet, oldest first.
 	DamagedHistory []changes.Damage
+	// HistoryError is why the newest changes are not written to the history.
+	HistoryError string
 	// ForwardingFails is set if the node leads, and cannot forward the audit log. The error stays in its log, because a URL can be a secret.
 	ForwardingFails bool
 	// Drift reports the conditions of the process, such as a replaced binary, with one line "CODE: CAUSE" for each health condition.

@@ -78,6 +78,12 @@ var (
 		Summary: "Its changes cannot be listed or undone at this node.",
 		Remedy:  "Start another node, which supplies the changes, or put the file back from a copy. To give up this file and all older history, create an empty file with the same path and the suffix .lost.",
 	})
+	HistoryUnwritable = declare(Condition{
+		Code: "history_unwritable", Component: Node, Severity: Warning,
+		Title:   "A node cannot write the history",
+		Summary: "The newest changes cannot be listed or undone at this node. It takes no snapshots, so its Raft log grows.",
+		Remedy:  "Fix the disk or the history directory. The node repeats the write, unless the message asks for a restart.",
+	})
 	AuditLogUnwritable = declare(Condition{
 		Code: "audit_log_unwritable", Component: Node, Severity: Warning, Readiness: Degrades, Alert: "DoorwardNodeUnfit",
 		Title:   "A node cannot write the audit log",

@@ -5,10 +5,12 @@ package healthtest
 import (
 	"errors"
 	"net/url"
+	"path/filepath"
 	"sync"
 	"syscall"
 	"time"
 
+	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/cluster/clustertest"
 	"github.com/doorward/doorward/internal/health"
 	"github.com/doorward/doorward/raft"
@@ -97,6 +99,19 @@ var diskRows = []row{{
 		return err
 	},
 	want: conditions{health.HistoryDamaged},
+}, {
+	name: "the disk of the only node's history is full",
+	tune: func(c *cluster.Config) {
+		clustertest.WithHistory(c)
+		c.History.SetFileSize(1 << 20)
+	},
+	cause: func(s *site) func() {
+		s.must(s.change())
+		free := s.fillFile(filepath.Join(s.Node(0).Config().Dir, "history", "changes-"), "")
+		s.must(s.change())
+		return free
+	},
+	want: conditions{health.HistoryUnwritable},
 }, {
 	name: "the leader's snapshot is damaged, and it cannot write another", tune: clustertest.ShortLogs,
 	cause: func(s *site) func() {
