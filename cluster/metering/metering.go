@@ -55,7 +55,7 @@ const (
 	briefSyncTimeout = 500 * time.Millisecond
 )
 
-// Open loads a node's usage. Files that cannot be read are logged and skipped, unless the process lacks the resources to read them.
+// Open loads a node's usage. It logs and skips files that cannot be decoded, and fails if a file cannot be read.
 func Open(node Config) (*Meter, error) {
 	n, now := &Meter{node: node}, iam.At(node.Now())
 	var failed [3]error
@@ -63,11 +63,10 @@ func Open(node Config) (*Meter, error) {
 	n.totals, failed[1] = usage.OpenTotals(n.table, now)
 	n.buckets, failed[2] = usage.OpenBuckets(node.Dir, now)
 	n.table.Guard, n.buckets.Guard = node.Guard, node.Guard
-	err := errors.Join(failed[:]...)
-	if platform.IsShortage(err) {
-		return nil, fmt.Errorf("read the usage data: %w", err)
+	if i := slices.IndexFunc(failed[:], platform.IsFileFailure); i >= 0 {
+		return nil, fmt.Errorf("read the usage data: %w", failed[i])
 	}
-	if err != nil {
+	if err := errors.Join(failed[:]...); err != nil {
 		node.Logger.Warn("some usage data cannot be read", "error", err)
 	}
 	return n, nil

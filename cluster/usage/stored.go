@@ -42,7 +42,7 @@ type measurement struct {
 	at iam.Time // when this node received the measurement
 }
 
-// OpenBuckets loads the sizes from an existing directory. After an error, the result is usable but may be incomplete.
+// OpenBuckets loads the sizes from an existing directory. After an error in decoding, the result is usable but may be incomplete.
 func OpenBuckets(dir string, now iam.Time) (*Buckets, error) {
 	b := &Buckets{Daily: DailySizes{filepath.Join(dir, dailySizesDir)}, file: filepath.Join(dir, storedFile), of: make(map[string]measurement)}
 	content, err := os.ReadFile(b.file)

@@ -74,16 +74,16 @@ type Totals struct {
 	sources map[string]*index
 }
 
-// OpenTotals loads the totals that are stored beside a table. After an error the result is usable: a damaged source is fetched
-// from other nodes again.
+// OpenTotals loads the totals that are stored beside a table. Except after a [platform.IsFileFailure] error, the result is usable:
+// a damaged source is fetched from other nodes again.
 func OpenTotals(table *Table, now iam.Time) (*Totals, error) {
 	t := &Totals{dir: filepath.Join(table.dir, totalsDir), table: table, checksums: map[iam.Day]uint32{}, sources: map[string]*index{}}
-	failed := errors.Join(os.MkdirAll(t.dir, 0o700), t.loadOwnID())
+	failed := []error{os.MkdirAll(t.dir, 0o700), t.loadOwnID()}
 	folders, err := os.ReadDir(t.dir)
-	failed = errors.Join(failed, err)
+	failed = append(failed, err)
 	for _, f := range folders {
 		if isSourceID(f.Name()) {
-			failed = errors.Join(failed, t.loadIndex(f.Name()))
+			failed = append(failed, t.loadIndex(f.Name()))
 		}
 	}
 	own := t.indexLocked(t.own)
@@ -93,10 +93,12 @@ func OpenTotals(table *Table, now iam.Time) (*Totals, error) {
 	for _, d := range []iam.Day{now.Day() - 1, now.Day()} {
 		if _, err := os.Stat(table.file(d) + ".damaged"); err == nil {
 			own.addGap(Gap{d.Time(), (d + 1).Time()})
+		} else if platform.IsFileFailure(err) {
+			return t, err
 		}
 	}
 	own.saved = 0
-	return t, failed
+	return t, errors.Join(failed...)
 }
 
 func (t *Totals) loadOwnID() error {
@@ -105,7 +107,7 @@ func (t *Totals) loadOwnID() error {
 	if t.own = string(text); err == nil && isSourceID(t.own) {
 		return nil
 	}
-	if platform.IsShortage(err) {
+	if platform.IsFileFailure(err) { // a new ID would count the usage twice
 		return err
 	}
 	t.own = rand.Text()
@@ -121,14 +123,11 @@ func (t *Totals) loadIndex(id string) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if platform.IsShortage(err) {
+	if err != nil {
 		return err
 	}
 	var s index
-	if err == nil {
-		err = json.Unmarshal(text, &s)
-	}
-	if err != nil || s.ID != id || s.Days == nil {
+	if err := json.Unmarshal(text, &s); err != nil || s.ID != id || s.Days == nil {
 		return fmt.Errorf("%s is damaged: %w", path, errors.Join(err, fs.ErrInvalid))
 	}
 	s.saved = s.Until

@@ -79,7 +79,7 @@ func (d *day) add(one iam.Usage, limit int) {
 }
 
 // Open loads the table from dir, creating dir if needed. A corrupt file is renamed and reported in the error;
-// the table is usable even then. After a [platform.IsShortage] error it is not, because it would overwrite an intact file.
+// the table is usable even then. After a [platform.IsFileFailure] error it is not, because it would overwrite an intact file.
 func Open(dir string, now iam.Time) (*Table, error) {
 	t := &Table{dir: dir, first: firstRows, each: eachRows, days: make(map[iam.Day]*day)}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -88,7 +88,7 @@ func Open(dir string, now iam.Time) (*Table, error) {
 	var damaged error
 	for d := now.Day() - 1; d <= now.Day(); d++ {
 		known, err := t.read(d, "")
-		if platform.IsShortage(err) {
+		if platform.IsFileFailure(err) {
 			return t, err
 		}
 		if err != nil {
