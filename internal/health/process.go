@@ -20,6 +20,6 @@ var (
 var LogBlocked = declare(Condition{
 	Code: "log_blocked", Component: Process, Severity: Warning,
 	Title:   "The log of a process is blocked",
-	Summary: "The process continues, and drops log lines when its buffer is full.",
+	Summary: "The process continues, and drops log lines when its buffer is full or a write fails.",
 	Remedy:  "Check the disk of the log file, or the program that reads the log, such as journald.",
 })

@@ -58,6 +58,12 @@ type Writer struct {
 	isSlow    bool          // the last write was
 	dropped   int           // lines since the last notice
 	droppedAt time.Time
+	failure   error // of the last write that failed
+	failedAt  time.Time
+
+	// Only drain uses these.
+	lost   int  // lines of failed writes since the last notice
+	isTorn bool // the destination ends within a line
 }
 
 // New returns a writer to a destination, whose name appears in the status.
@@ -99,17 +105,48 @@ func (w *Writer) drain() {
 		w.batch = append(w.batch[:0], w.buffer.Next(measureBatch(w.buffer.Bytes()))...)
 		w.began = time.Now()
 		w.mu.Unlock()
-		_, _ = w.to.Write(w.batch) // there is nowhere to report an error
+		err := w.writeBatch()
 		w.mu.Lock()
+		if err != nil {
+			w.failure, w.failedAt = err, time.Now()
+		}
 		w.isSlow = time.Since(w.began) >= slowWrite
 		if w.dropped > 0 && w.buffer.Len() <= maxBuffered/2 { // so that a slow log has few gaps
-			w.format.NewLogger(&w.buffer, slog.LevelWarn).Warn("log lines were dropped", "lines", w.dropped)
+			w.addNotice(&w.buffer, w.dropped)
 			w.dropped = 0
 		}
 	}
 	w.began = time.Time{}
 	close(w.drained)
 	w.drained = nil
+}
+
+// writeBatch writes the batch. After a failure, it first ends the torn line, and marks the gap.
+func (w *Writer) writeBatch() error {
+	var notice bytes.Buffer
+	if w.isTorn {
+		notice.WriteByte('\n')
+	}
+	if w.lost > 0 {
+		w.addNotice(&notice, w.lost)
+	}
+	text := w.batch
+	if notice.Len() > 0 {
+		text = append(notice.Bytes(), w.batch...)
+	}
+	n, err := w.to.Write(text)
+	if n > 0 {
+		w.isTorn = err != nil && text[n-1] != '\n'
+	}
+	if n >= notice.Len() {
+		w.lost = 0
+	}
+	w.lost += bytes.Count(text[max(n, notice.Len()):], []byte{'\n'})
+	return err
+}
+
+func (w *Writer) addNotice(to io.Writer, dropped int) {
+	w.format.NewLogger(to, slog.LevelWarn).Warn("log lines were dropped", "lines", dropped)
 }
 
 // measureBatch returns the size of the first lines that fit into maxBatch, or else of the first line.
@@ -142,7 +179,7 @@ func await(drained <-chan struct{}, limit time.Duration) {
 	}
 }
 
-// Findings reports a destination that is blocked, or too slow for its lines. w may be nil.
+// Findings reports a destination that is blocked, fails, or is too slow for its lines. w may be nil.
 func (w *Writer) Findings() []health.Finding {
 	if w == nil {
 		return nil
@@ -152,6 +189,8 @@ func (w *Writer) Findings() []health.Finding {
 	switch {
 	case !w.began.IsZero() && time.Since(w.began) >= blockedAfter:
 		return health.LogBlocked.When(w.name + " has been blocked since " + w.began.UTC().Format(time.RFC3339))
+	case time.Since(w.failedAt) < dropsReportedFor:
+		return health.LogBlocked.When(w.name + " has lost lines in the last minute: " + w.failure.Error())
 	case time.Since(w.droppedAt) < dropsReportedFor:
 		return health.LogBlocked.When(w.name + " has dropped lines in the last minute")
 	}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -111,6 +112,52 @@ func TestABlockedLogAccountsForEveryLine(t *testing.T) {
 			time.Sleep(dropsReportedFor)
 			if got := w.Findings(); got != nil {
 				t.Errorf("after the recovery: %v", got)
+			}
+		})
+	}
+}
+
+// smallDisk accepts free bytes.
+type smallDisk struct {
+	text strings.Builder
+	free int
+}
+
+func (d *smallDisk) Write(b []byte) (int, error) {
+	n := min(len(b), d.free)
+	d.text.Write(b[:n])
+	d.free -= n
+	if n < len(b) {
+		return n, syscall.ENOSPC
+	}
+	return n, nil
+}
+
+func TestAFullDiskIsReportedAndTheNextLineIsWhole(t *testing.T) {
+	const notice = `time=\S+ level=WARN msg="log lines were dropped" lines=3\n`
+	for name, c := range map[string]struct {
+		free, freed int
+		want        string
+	}{
+		"within a line":     {6, 0, `^one\ntw\n` + notice + `five\nsix\n$`},
+		"between two lines": {4, 0, `^one\n` + notice + `five\nsix\n$`},
+		"within the notice": {6, 3, `^one\ntw\nti\n` + notice + `five\nsix\n$`},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			d := &smallDisk{free: c.free}
+			w := New("the log", d, Text)
+			fmt.Fprint(w, "one\ntwo\nthree\n")
+			d.free = c.freed
+			fmt.Fprintln(w, "four")
+			if found := w.Findings(); len(found) != 1 || !strings.Contains(found[0].Cause, syscall.ENOSPC.Error()) {
+				t.Errorf("%s: the findings are %v", name, found)
+			}
+			d.free = 1000
+			fmt.Fprintln(w, "five")
+			fmt.Fprintln(w, "six")
+			time.Sleep(dropsReportedFor)
+			if !regexp.MustCompile(c.want).MatchString(d.text.String()) || w.Findings() != nil {
+				t.Errorf("%s: the log has %q, and the findings %v", name, d.text.String(), w.Findings())
 			}
 		})
 	}

@@ -51,12 +51,31 @@ var hangRows = []row{{
 	name: "no program reads the log of a gateway",
 	cause: func(s *site) func() {
 		unread, pipe := io.Pipe()
+		s.t.Cleanup(func() { pipe.Close() })
 		log := logwriter.New("the request log", pipe, logwriter.JSON)
 		s.gateways[0].reconfigure(func(g *gatewayHost) {
 			g.config.AccessLog.RequestLog = log
 			g.config.FindDrift = log.Findings
 		})
-		return func() { unread.Close() }
+		return func() { go io.Copy(io.Discard, unread) } // ends when the pipe is closed
+	},
+	want:      conditions{health.LogBlocked},
+	atGateway: conditions{health.LogBlocked},
+}, {
+	name: "the disk of a gateway's request log is full",
+	cause: func(s *site) func() {
+		full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
+		s.must(err)
+		s.t.Cleanup(func() { full.Close() })
+		log := logwriter.New("the request log", full, logwriter.JSON)
+		s.gateways[0].reconfigure(func(g *gatewayHost) {
+			g.config.AccessLog.RequestLog = log
+			g.config.FindDrift = log.Findings
+		})
+		return func() {
+			s.gateways[0].reconfigure(func(g *gatewayHost) { g.config.AccessLog.RequestLog = nil })
+			time.Sleep(time.Minute)
+		}
 	},
 	want:      conditions{health.LogBlocked},
 	atGateway: conditions{health.LogBlocked},
