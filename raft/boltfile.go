@@ -9,6 +9,8 @@ import (
 	"io"
 	"os"
 	"slices"
+
+	"github.com/doorward/doorward/internal/platform"
 )
 
 // A bolt file is pages of one size. Pages 0 and 1 are meta pages, written in turn;
@@ -54,7 +56,7 @@ func checkFile(path string) error {
 	}
 	defer f.Close()
 	if err := walkBolt(f); err != nil {
-		return &CorruptError{path, err.Error(), logRemedy}
+		return newCorruptError(path, err, logRemedy)
 	}
 	return nil
 }
@@ -125,7 +127,9 @@ func (b *boltFile) readMetas(head []byte) (root uint64, err error) {
 		}
 	}
 	last := make([]byte, 1)
-	if _, err := b.file.ReadAt(last, int64(b.end)*b.pageSize-1); err != nil {
+	if _, err := b.file.ReadAt(last, int64(b.end)*b.pageSize-1); platform.IsFileFailure(err) {
+		return 0, err
+	} else if err != nil {
 		return 0, errors.New("it is truncated")
 	}
 	return root, nil

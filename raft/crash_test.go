@@ -169,7 +169,7 @@ func dropNewestSnapshot(t *testing.T, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	list, err := n.snaps.List()
+	list, err := n.snaps.SnapshotStore.List()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -86,6 +86,8 @@ func idSum(id string) string { return fmt.Sprintf("%016x", xxhash.Sum64String(id
 func mintID(dir, path string) (string, error) {
 	if _, err := os.Stat(filepath.Join(dir, logFile)); err == nil {
 		return "", &CorruptError{path, "the file is missing beside an existing log", logRemedy}
+	} else if !os.IsNotExist(err) {
+		return "", fmt.Errorf("raft: %w", err)
 	}
 	raw := make([]byte, 16)
 	rand.Read(raw)

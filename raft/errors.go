@@ -3,6 +3,8 @@ package raft
 import (
 	"errors"
 	"fmt"
+
+	"github.com/doorward/doorward/internal/platform"
 )
 
 // What a call may fail with. Those of the first group say that nothing happened,
@@ -50,6 +52,14 @@ type CorruptError struct {
 	Path   string
 	Detail string
 	Remedy string
+}
+
+// newCorruptError returns a [CorruptError], unless the cause is a failed file call, after which the file may be intact.
+func newCorruptError(path string, cause error, remedy string) error {
+	if platform.IsFileFailure(cause) {
+		return fmt.Errorf("raft: %w", cause)
+	}
+	return &CorruptError{path, cause.Error(), remedy}
 }
 
 // Error returns the three on one line.

@@ -17,7 +17,7 @@ const logRemedy = "in a cluster, remove this node (doorward cluster remove), mov
 // checkLog reads the term and the vote, and makes sure that the log goes on where the
 // newest snapshot ends.
 func checkLog(path string, log *logStore, stable *stableStore, snapshotIndex uint64) error {
-	refuse := func(err error) error { return &CorruptError{path, err.Error(), logRemedy} }
+	refuse := func(err error) error { return newCorruptError(path, err, logRemedy) }
 
 	_, termErr := stable.get(keyTerm)
 	_, voteErr := stable.get(keyVote)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
@@ -62,7 +63,7 @@ func openLogFiles(dir, kind string, segmentSize int) (*logFiles, error) {
 	}
 	bolt, err := openBolt(path)
 	if err != nil {
-		return nil, &CorruptError{path, err.Error(), logRemedy}
+		return nil, fmt.Errorf("raft: %w", &fs.PathError{Op: "open", Path: path, Err: err}) // checkFile has found no damage
 	}
 	f := &logFiles{bolt: bolt, entries: boltLog{bolt}}
 	has, err := f.has(dir)

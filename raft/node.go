@@ -140,7 +140,7 @@ func (n *Node) openStores() error {
 	path := filepath.Join(n.cfg.Dir, logFile)
 	if snapshotIndex > 0 {
 		if dropped, err := dropConflict(entries, snapshotIndex, newest.Term); err != nil {
-			return &CorruptError{path, err.Error(), logRemedy}
+			return newCorruptError(path, err, logRemedy)
 		} else if dropped {
 			n.log.Warn("log contradicted the newest snapshot and was emptied", "index", snapshotIndex)
 		}

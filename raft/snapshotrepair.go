@@ -43,6 +43,21 @@ func (n *Node) DamagedSnapshot() string {
 	return ""
 }
 
+// List returns only the newest snapshot. The library skips one that it cannot read, and would start from an older state, or from none.
+func (s *snapshotStore) List() ([]*hraft.SnapshotMeta, error) {
+	last := s.last.Load()
+	list, err := s.SnapshotStore.List()
+	if err == nil && last > 0 && (len(list) == 0 || list[0].Index < last) {
+		return nil, newUnlistedError(s.dir, s.newestID())
+	}
+	return list[:min(len(list), 1)], err
+}
+
+// newUnlistedError describes a snapshot that the library has skipped. The library has logged the cause.
+func newUnlistedError(dir, id string) error {
+	return &fs.PathError{Op: "read", Path: filepath.Join(dir, id, metaFile), Err: errors.New("failed; the log has the cause")}
+}
+
 // Open verifies and opens a snapshot, and records if the newest one is damaged.
 func (s *snapshotStore) Open(id string) (*hraft.SnapshotMeta, io.ReadCloser, error) {
 	if d := s.damage.Load(); d != nil && d.id == id { // the library retries without a pause
