@@ -18,6 +18,7 @@ import (
 	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/platform"
 	"github.com/doorward/doorward/internal/seal"
 )
 
@@ -73,6 +74,8 @@ func (n *certificates) keepCertificate(ctx context.Context) error {
 	} else if kept, err := os.ReadFile(n.cfg.TLS.Authority); err == nil {
 		// Nobody can be asked without a certificate.
 		authorities = append(kept, authorities...)
+	} else if platform.IsFileFailure(err) {
+		return err
 	}
 	if trust, err := n.cfg.TLS.Trust(); err == nil && !due && trust.Signer == v.Authority().Fingerprint {
 		return n.cfg.TLS.KeepAuthorities(authorities)
@@ -92,7 +95,11 @@ func (n *certificates) checkCertificateFiles() error {
 	if !n.cfg.OwnTLS {
 		return nil
 	}
-	if _, _, _, err := n.cfg.TLS.Identity(); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	_, _, _, err := n.cfg.TLS.Identity()
+	if platform.IsFileFailure(err) {
+		return err
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("cluster: %s is damaged or unreadable: %w; in a cluster, remove this node (doorward cluster remove), move the whole data directory away and join again; "+
 			"on a single node, move that folder away, and the node issues a new certificate", TLSDir(n.cfg.Dir), err)
 	}

@@ -144,6 +144,10 @@ func (c *Config) complete() error {
 
 func (h *Host) open() (err error) {
 	c := &h.config
+	unreported, err := h.markUnreported()
+	if err != nil {
+		return err
+	}
 	h.source, err = remote.New(remote.Config{
 		Nodes: c.Nodes, Name: c.Name, Version: c.Version, Dial: mesh.SidecarDialer(c.Name, h.files, c.Carrier),
 		Remembered: h.loadNodes(), Remember: h.rememberNodes,
@@ -175,7 +179,7 @@ func (h *Host) open() (err error) {
 		Tried:       func() []iam.Tried { return h.authorizer.Tried() },
 		Share:       func(all []iam.Tried) { h.authorizer.Share(all) },
 		Settle:      h.settle, Trust: h.trusted,
-		Unreported: h.markUnreported(), Stopped: h.loadStopped(),
+		Unreported: unreported, Stopped: h.loadStopped(),
 		Connected: func(node, address string) {
 			h.unreportedWriter.Run(h.markReported)
 			c.Logger.Info("following", "node", node, "address", address)

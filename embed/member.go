@@ -12,6 +12,7 @@ import (
 
 	"github.com/doorward/doorward/cluster/enrol"
 	"github.com/doorward/doorward/cluster/pki"
+	"github.com/doorward/doorward/internal/platform"
 	"github.com/doorward/doorward/internal/seal"
 	"github.com/doorward/doorward/sidecar"
 )
@@ -64,7 +65,7 @@ func (h *Host) join(ctx context.Context) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("certificate: %w", err)
+		return fmt.Errorf("certificate: %w", platform.AddDiskRemedy(err))
 	}
 	id, _, _, err := h.files.Identity()
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/lockout"
+	"github.com/doorward/doorward/internal/platform"
 	"github.com/doorward/doorward/sidecar/rates"
 	"github.com/doorward/doorward/sidecar/replica"
 	"github.com/doorward/doorward/sidecar/stored"
@@ -55,11 +56,15 @@ func New(config Config, source Source) (*Authorizer, error) {
 	a := &Authorizer{config: config, source: source, rules: config.rules(), lookupRules: config.lookupRules(), mapper: mapper, lockout: lockout.New(config.Lockout), keeper: config.newKeeper("embedded"), rates: rates.New(), stored: stored.New()}
 	a.refusals.began = iam.At(config.Now())
 	if config.Refused != nil {
-		if err := a.refusals.restore(config.Refused); err != nil && config.Events.KeepFailed != nil {
+		if err := a.refusals.restore(config.Refused); platform.IsFileFailure(err) {
+			return nil, platform.AddDiskRemedy(err)
+		} else if err != nil && config.Events.KeepFailed != nil {
 			config.Events.KeepFailed(err)
 		}
 	}
-	a.loadGateways()
+	if err := a.loadGateways(); err != nil {
+		return nil, platform.AddDiskRemedy(err)
+	}
 	a.replica = replica.New(config.replica(&a.revocations), source)
 	return a, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/health"
+	"github.com/doorward/doorward/internal/platform"
 	"github.com/doorward/doorward/internal/textfile"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
@@ -96,13 +97,17 @@ func (a *Authorizer) saveGateways() {
 }
 
 // loadGateways lists the gateways that the previous process knew, until they report.
-func (a *Authorizer) loadGateways() {
+func (a *Authorizer) loadGateways() error {
 	if a.config.State == "" {
-		return
+		return nil
 	}
-	text, _ := textfile.Read(filepath.Join(a.config.State, gatewaysFile), iam.MaxGateways*(iam.MaxStatusText+1)) // it is missing until a gateway reports
+	text, err := textfile.Read(filepath.Join(a.config.State, gatewaysFile), iam.MaxGateways*(iam.MaxStatusText+1)) // it is missing until a gateway reports
+	if platform.IsFileFailure(err) {
+		return err
+	}
 	silent := health.Encode(health.GatewaySilent.When("it has not reported since its sidecar started"), iam.MaxStatusText)
 	for address := range strings.FieldsSeq(string(text)) {
 		a.RecordGateway(iam.GatewayStatus{Address: address, Warning: silent})
 	}
+	return nil
 }

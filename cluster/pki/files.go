@@ -8,7 +8,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/internal/durable"
+	"github.com/doorward/doorward/internal/platform"
 	"github.com/doorward/doorward/internal/textfile"
 	"github.com/doorward/doorward/internal/textfile/pemfile"
 )
@@ -210,7 +210,7 @@ func (f *Files) current() (*material, error) {
 
 // addRemedy adds the remedy to an error in reading the files of [FilesIn], which no operator can write by hand.
 func (f *Files) addRemedy(err error) error {
-	if err == nil || filepath.Base(f.Key) != memberFile || errors.Is(err, fs.ErrPermission) {
+	if err == nil || filepath.Base(f.Key) != memberFile || platform.IsFileFailure(err) {
 		return err
 	}
 	return fmt.Errorf("%w; the file is damaged: move %s away, and join again with a new token (doorward cluster token create)", err, f.Key)

@@ -27,8 +27,8 @@ func MarkRestore(dir string) error {
 // CheckNotHalfMoved fails if a part of a store has been moved aside. The files that a node creates would collide with that part.
 func CheckNotHalfMoved(dir string) error {
 	folder := filepath.Join(dir, IncompleteAside)
-	if _, err := os.Lstat(folder); err != nil {
-		return nil
+	if isThere, err := exists(folder); !isThere {
+		return err
 	}
 	return fmt.Errorf("a part of the store is in %s: repeat the interrupted command, which is `doorward backup restore --replace-store`, "+
 		"`doorward setup --restore PATH` or `doorward cluster set-aside`", folder)
@@ -37,8 +37,8 @@ func CheckNotHalfMoved(dir string) error {
 // ConfirmRestore fails if a restore has begun, but has not written its state. Otherwise it removes the [Marker].
 func ConfirmRestore(dir string, hasState func() (bool, error)) error {
 	marker := filepath.Join(dir, Marker)
-	if _, err := os.Lstat(marker); err != nil {
-		return nil
+	if isThere, err := exists(marker); !isThere {
+		return err
 	}
 	isComplete, err := hasState()
 	if err != nil {
@@ -49,4 +49,12 @@ func ConfirmRestore(dir string, hasState func() (bool, error)) error {
 			"To join another store instead, run `doorward cluster set-aside`", dir)
 	}
 	return durable.Remove(marker)
+}
+
+func exists(path string) (bool, error) {
+	_, err := os.Lstat(path)
+	if os.IsNotExist(err) {
+		return false, nil
+	}
+	return err == nil, err
 }
