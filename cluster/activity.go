@@ -11,7 +11,7 @@ import (
 // usedActions records the used actions and the access summary, outside the Raft log.
 type usedActions = activity.Service
 
-func (s *store) openActivity() *activity.Service {
+func (s *store) openActivity() (*activity.Service, error) {
 	return activity.Open(activity.Config{
 		Node: s.raft.ID(), Dir: s.cfg.Dir, Now: s.cfg.Now, Log: s.log, Others: s.others,
 		Pool: func() *peer.Pool { return s.pool }, Level: func() uint16 { return s.machine.View().Level() },

@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/durable"
+	"github.com/doorward/doorward/internal/platform"
 )
 
 // backups tracks when the cluster was last backed up. Nodes exchange the times in health checks, so every node
@@ -35,19 +36,25 @@ const (
 	confirmedFile = "last-whole-backup"
 )
 
-func newBackups(cfg Config) *backups {
-	b := &backups{dir: cfg.Dir, now: cfg.Now, log: cfg.Logger}
-	b.last = backupTimes{b.read(takenFile), b.read(confirmedFile)}
-	return b
+func newBackups(cfg Config) (b *backups, err error) {
+	b = &backups{dir: cfg.Dir, now: cfg.Now, log: cfg.Logger}
+	if b.last.taken, err = b.read(takenFile); err != nil {
+		return nil, err
+	}
+	b.last.confirmedAt, err = b.read(confirmedFile)
+	return b, err
 }
 
-func (b *backups) read(file string) iam.Time {
-	text, _ := os.ReadFile(filepath.Join(b.dir, file)) // a missing file means that no backup was taken
-	at, err := time.Parse(time.RFC3339, string(text))
-	if err != nil {
-		return 0
+func (b *backups) read(file string) (iam.Time, error) {
+	text, err := os.ReadFile(filepath.Join(b.dir, file))
+	if platform.IsFileFailure(err) {
+		return 0, err
 	}
-	return iam.At(at)
+	at, err := time.Parse(time.RFC3339, string(text))
+	if err != nil { // a missing file means that no backup was taken
+		return 0, nil
+	}
+	return iam.At(at), nil
 }
 
 func (b *backups) get() backupTimes {

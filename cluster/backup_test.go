@@ -305,8 +305,8 @@ func TestAllNodesKnowWhenTheLastWholeBackupWas(t *testing.T) {
 		if self := s.Survey(t.Context()); !slices.ContainsFunc(self.Members, func(m MemberState) bool { return m.Gone == "" && m.Backup != 0 }) {
 			t.Errorf("without the node that it came from, nobody knows of the backup: %+v", self)
 		}
-		if again := newBackups(s.cfg).get(); again != s.backups.get() {
-			t.Errorf("after a restart it knows %+v, not %+v", again, s.backups.get())
+		if again, err := newBackups(s.cfg); err != nil || again.get() != s.backups.get() {
+			t.Errorf("after a restart it knows %+v, not %+v: %v", again, s.backups.get(), err)
 		}
 	}
 	late := others[0].backups

@@ -51,7 +51,10 @@ func TestAStoreThatAnotherHasReplacedTakesNoChangesUntilItIsKept(t *testing.T) {
 		if err := write(s, "lost"); !errors.Is(err, ErrFormer) || !errors.Is(err, iam.ErrUnchanged) {
 			t.Errorf("a former node takes a change that would be lost: %v", err)
 		}
-		w.until("it would know after a restart, too", func() bool { return lineage.Open(s.cfg.Dir, s.cfg.Now, s.cfg.Logger).Former() != "" })
+		w.until("it would know after a restart, too", func() bool {
+			past, err := lineage.Open(s.cfg.Dir, s.cfg.Now, s.cfg.Logger)
+			return err == nil && past.Former() != ""
+		})
 	}
 	if err := write(recovered, "later"); err != nil || recovered.Former() != "" {
 		t.Errorf("the recovered store takes no changes: %v %s", err, recovered.Former())

@@ -147,7 +147,11 @@ func CheckKeys(cfg Config) error {
 	case record.Cluster == "":
 		return cfg.Root.Readable()
 	}
-	_, err = storeOf(cfg).deriveKeys(record.Cluster, record.sealKey())
+	s, err := storeOf(cfg)
+	if err != nil {
+		return err
+	}
+	_, err = s.deriveKeys(record.Cluster, record.sealKey())
 	return err
 }
 

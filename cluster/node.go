@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/clockguard"
+	"github.com/doorward/doorward/internal/platform"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -44,6 +45,11 @@ type Node struct {
 // directory that another process uses and damaged files, as raft.Open does. It
 // starts nothing; a node that is not run has to be closed.
 func Open(cfg Config) (*Node, error) {
+	n, err := openNode(cfg)
+	return n, platform.AddDiskRemedy(err)
+}
+
+func openNode(cfg Config) (*Node, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
@@ -59,9 +65,15 @@ func Open(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg.isolateDrill()
+	if err := cfg.isolateDrill(); err != nil {
+		return nil, err
+	}
 	cfg.setDefaults()
-	n := assemble(storeOf(cfg))
+	s, err := storeOf(cfg)
+	if err != nil {
+		return nil, err
+	}
+	n := assemble(s)
 	if begun != nil && !begun.Recover {
 		n.was = begun.Node
 	}
@@ -104,7 +116,9 @@ func Open(cfg Config) (*Node, error) {
 			return nil, errors.Join(err, n.Close())
 		}
 	}
-	n.usedActions = n.openActivity()
+	if n.usedActions, err = n.openActivity(); err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
 	if err := n.usages.open(); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}

@@ -56,8 +56,13 @@ type store struct {
 	removal    error // why the node stops; set before removed is closed
 }
 
-func storeOf(cfg Config) *store {
-	return &store{cfg: cfg, log: cfg.Logger, machine: fsm.New(), past: lineage.Open(cfg.Dir, cfg.Now, cfg.Logger), backups: newBackups(cfg), removed: make(chan struct{})}
+func storeOf(cfg Config) (s *store, err error) {
+	s = &store{cfg: cfg, log: cfg.Logger, machine: fsm.New(), removed: make(chan struct{})}
+	if s.past, err = lineage.Open(cfg.Dir, cfg.Now, cfg.Logger); err != nil {
+		return nil, err
+	}
+	s.backups, err = newBackups(cfg)
+	return s, err
 }
 
 // Address returns where other nodes reach this one; empty if they cannot.

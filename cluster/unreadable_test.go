@@ -3,14 +3,18 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/doorward/doorward/cluster/changes"
+	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/glob"
 	poll "github.com/doorward/doorward/internal/wait"
 )
 
@@ -64,5 +68,85 @@ func failOnError(t *testing.T, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
+	}
+}
+
+func TestAnUnreadableFileStopsTheStartAndStays(t *testing.T) {
+	t.Parallel()
+	c, now := fast(t, t.TempDir()), time.Now()
+	c.Now = func() time.Time { return now }
+	s, _ := newStore(t, c)
+	failOnError(t, s.raft.TakeSnapshot(t.Context()))
+	s.stop(t)
+	for _, pattern := range []string{
+		"server-id", "cluster.json", "history.json", "last-backup", "last-whole-backup", "actions-used", "access-summary",
+		"raft.db", "log/*.log", "snapshots/*/meta.json", "snapshots/*/state.bin", "snapshots/*.sum",
+		"usage/source", "usage/stored", "usage/totals/*/index.json", "usage/" + now.UTC().Format(time.DateOnly),
+		"usage/" + now.UTC().Format(time.DateOnly) + ".damaged",
+	} {
+		path, aside := filepath.Join(c.Dir, pattern), filepath.Join(t.TempDir(), "aside")
+		found, err := glob.In(c.Dir, pattern)
+		if len(found) > 0 {
+			path = found[0]
+			err = os.Rename(path, aside)
+		}
+		failOnError(t, err, os.Symlink(path, path)) // not even root can open a link to itself
+		n, err := Open(c)
+		if err == nil {
+			failOnError(t, n.Close())
+		}
+		if text := fmt.Sprint(err); !strings.Contains(text, path) || !strings.Contains(text, "check the disk") || strings.Contains(text, "away") {
+			t.Errorf("%s: the start returns %v", pattern, err)
+		}
+		if _, err := os.Readlink(path); err != nil {
+			t.Fatalf("%s was moved or replaced: %v", pattern, err)
+		}
+		failOnError(t, os.Remove(path))
+		if len(found) > 0 {
+			failOnError(t, os.Rename(aside, path))
+		}
+	}
+	start(t, c)
+}
+
+func TestAFailedReadDoesNotConnectADrill(t *testing.T) {
+	c := Config{Dir: t.TempDir(), Listen: "127.0.0.1:1"}
+	failOnError(t, os.Symlink(clusterFile, filepath.Join(c.Dir, clusterFile)))
+	if err := c.isolateDrill(); err == nil {
+		t.Errorf("the node may be a drill, and would listen at %q", c.Listen)
+	}
+}
+
+// unsyncedAudit is an audit log on a failed disk.
+type unsyncedAudit struct{ AuditLog }
+
+func (unsyncedAudit) Sync() error { return syscall.EIO }
+
+func TestARecoveryThatCannotWriteItsRecordsCanBeRepeated(t *testing.T) {
+	t.Parallel()
+	c := newTown(t).config(0)
+	s, _ := newStore(t, recording(remembering(c)))
+	s.makes(t, 0, 3)
+	s.records(t, 1)
+	s.stop(t)
+	failing := recording(remembering(c))
+	failing.Audit = unsyncedAudit{failing.Audit}
+	if _, _, err := Recover(failing); !strings.Contains(fmt.Sprint(err), syscall.EIO.Error()) {
+		t.Fatalf("the recovery returns %v", err)
+	}
+	_, _, err := Recover(recording(remembering(c)))
+	failOnError(t, err)
+	s = start(t, recording(remembering(c)))
+	if changed, records := s.remembers(t), s.whole(t); changed != 3 || records == 0 {
+		t.Errorf("the node has %d of 3 changes, and %d audit records", changed, records)
+	}
+}
+
+func TestARecoveryTakesNoSnapshotWhileItsHistoryIsUnwritten(t *testing.T) {
+	r := &recovering{Writer: changes.Writer{History: changes.New(os.DevNull, changes.Retention{}), Logger: slog.New(slog.DiscardHandler)}}
+	entry := iam.HistoryEntry{Index: 1, Changed: []iam.Changed{{Was: iam.Change{Bucket: &iam.Bucket{}}, Is: iam.Change{Bucket: &iam.Bucket{}}}}}
+	r.Record([]fsm.Applied{{Index: 1, History: []iam.HistoryEntry{entry}}})
+	if _, err := r.Snapshot(); !errors.Is(err, syscall.ENOTDIR) {
+		t.Errorf("the error is %v", err)
 	}
 }

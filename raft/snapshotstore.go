@@ -222,20 +222,20 @@ func snapshotFolders(entries []os.DirEntry) (names []string) {
 // one, which is right only if the log still reaches back that far: so a person
 // decides.
 func checkSnapshots(dir string, store hraft.SnapshotStore) (newest hraft.SnapshotMeta, err error) {
-	if err := checkSnapshotMeta(dir); err != nil {
+	folders, err := checkSnapshotMeta(dir)
+	if err != nil || len(folders) == 0 {
 		return newest, err
 	}
 	list, err := store.List()
-	if err != nil || len(list) == 0 {
+	if err != nil {
 		return newest, err
+	}
+	if last := folders[len(folders)-1]; !slices.ContainsFunc(list, func(m *hraft.SnapshotMeta) bool { return m.ID == last }) {
+		return newest, newUnlistedError(dir, last)
 	}
 	_, r, err := store.Open(list[0].ID)
 	if err != nil {
-		return newest, &CorruptError{
-			Path:   filepath.Join(dir, list[0].ID),
-			Detail: err.Error(),
-			Remedy: snapshotRemedy(dir),
-		}
+		return newest, newCorruptError(filepath.Join(dir, list[0].ID), err, snapshotRemedy(dir))
 	}
 	defer r.Close()
 	if _, err := io.Copy(io.Discard, r); err != nil {
@@ -261,19 +261,20 @@ func snapshotRemedy(dir string) string {
 }
 
 // checkSnapshotMeta finds snapshots that the library would pass over because their
-// description is unreadable, or would believe though it has changed.
-func checkSnapshotMeta(path string) error {
+// description is unreadable, or would believe though it has changed. It returns
+// all snapshots, the newest last.
+func checkSnapshotMeta(path string) (folders []string, err error) {
 	entries, err := os.ReadDir(path)
 	if err != nil {
-		return fmt.Errorf("raft: %w", err)
+		return nil, fmt.Errorf("raft: %w", err)
 	}
 	for _, e := range entries {
 		if !e.IsDir() || strings.HasSuffix(e.Name(), ".tmp") {
 			continue
 		}
 		if err := checkMeta(path, e.Name()); err != nil {
-			return &CorruptError{filepath.Join(path, e.Name(), metaFile), err.Error(), snapshotRemedy(path)}
+			return nil, newCorruptError(filepath.Join(path, e.Name(), metaFile), err, snapshotRemedy(path))
 		}
 	}
-	return nil
+	return snapshotFolders(entries), nil
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	hraft "github.com/hashicorp/raft"
+
 	"github.com/doorward/doorward/internal/platform"
 )
 
@@ -38,5 +40,17 @@ func TestAnUnreadableSnapshotIsNotTakenForNone(t *testing.T) {
 	makeUnreadable(t, only(t, dir, "snapshots/*/meta.json"))
 	if list, err := n.snaps.List(); !platform.IsFileFailure(err) {
 		t.Errorf("the snapshots are %v: %v", list, err)
+	}
+}
+
+// skipping is the library's store after a failed read of each description.
+type skipping struct{ hraft.SnapshotStore }
+
+func (skipping) List() ([]*hraft.SnapshotMeta, error) { return nil, nil }
+
+func TestAStartTakesNoSkippedSnapshotForNone(t *testing.T) {
+	t.Parallel()
+	if _, err := checkSnapshots(filepath.Join(filled(t, LogWAL), snapshotDir), skipping{}); !platform.IsFileFailure(err) {
+		t.Errorf("the error is %v", err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/durable"
+	"github.com/doorward/doorward/internal/platform"
 	"github.com/doorward/doorward/internal/turn"
 	"github.com/doorward/doorward/raft"
 )
@@ -61,16 +62,20 @@ type Service struct {
 }
 
 // Open loads the files. A corrupt file is ignored: later use records the data again, and other nodes have most of it.
-func Open(cfg Config) *Service {
+func Open(cfg Config) (*Service, error) {
 	now := iam.At(cfg.Now())
 	s := &Service{cfg: cfg, instance: rand.Uint64(), table: New(now.Day()), summary: summary.NewTable(now)}
-	if err := load(filepath.Join(cfg.Dir, actionsFile), &s.table, func(b []byte) (*Table, error) { return Decode(b, now.Day()) }); err != nil {
+	if err := load(filepath.Join(cfg.Dir, actionsFile), &s.table, func(b []byte) (*Table, error) { return Decode(b, now.Day()) }); platform.IsFileFailure(err) {
+		return nil, err
+	} else if err != nil {
 		cfg.Log.Warn("cannot load the record of used actions; starting an empty one", "error", err)
 	}
-	if err := load(filepath.Join(cfg.Dir, summaryFile), &s.summary, func(b []byte) (*summary.Table, error) { return DecodeSummary(b, now) }); err != nil {
+	if err := load(filepath.Join(cfg.Dir, summaryFile), &s.summary, func(b []byte) (*summary.Table, error) { return DecodeSummary(b, now) }); platform.IsFileFailure(err) {
+		return nil, err
+	} else if err != nil {
 		cfg.Log.Warn("cannot load the access summary; starting an empty one", "error", err)
 	}
-	return s
+	return s, nil
 }
 
 // load sets *into if the file exists and can be decoded.

@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/durable"
+	"github.com/doorward/doorward/internal/platform"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -80,18 +81,22 @@ const (
 	maxTracked             = 1024               // maximum number of sidecars or nodes tracked
 )
 
-// Open loads the lineage file from a data directory. If the file is missing or unreadable, the history is
+// Open loads the lineage file from a data directory. If the file is missing or undecodable, the history is
 // unknown until the node has loaded its state.
-func Open(dir string, now func() time.Time, log *slog.Logger) *History {
+func Open(dir string, now func() time.Time, log *slog.Logger) (*History, error) {
 	h := &History{path: filepath.Join(dir, File), now: now, log: log}
 	var has Place
-	if text, err := os.ReadFile(h.path); err == nil && json.Unmarshal(text, &has) != nil {
+	text, err := os.ReadFile(h.path)
+	if platform.IsFileFailure(err) {
+		return nil, err
+	}
+	if json.Unmarshal(text, &has) != nil {
 		has = Place{}
 	}
 	h.has.Store(&has)
 	h.logPositions.merge(has.Nodes)
 	h.ahead, h.led = has.Ahead, has.Led
-	return h
+	return h, nil
 }
 
 // Get returns the history that the node has.
