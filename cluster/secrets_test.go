@@ -147,7 +147,12 @@ func TestANodeWithoutTheNewestRootKeyLeavesServiceToTheOthers(t *testing.T) {
 		t.Fatal(err)
 	}
 	missing := w.nodes[0].Status().SealKey
-	for what, said := range map[string]string{"health": behind.Trouble(), "readiness": behind.Unready()} {
+	var readiness string
+	w.until("it is not ready", func() bool { // it stays ready while no other node responds in time
+		readiness = behind.Unready()
+		return readiness != ""
+	})
+	for what, said := range map[string]string{"health": behind.Trouble(), "readiness": readiness} {
 		if !strings.Contains(said, "lacks encryption key "+missing) || !strings.Contains(said, "previous_encryption_key") {
 			t.Errorf("%s says %q, which does not tell of key %s and what to do", what, said, missing)
 		}
