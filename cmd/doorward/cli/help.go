@@ -6,11 +6,12 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // everydayCommands are the commands that `doorward --help` lists.
 var everydayCommands = strings.Fields(`user group role access-key service-account account policy bucket link access denied explain whoami
-	oidc login sts activity history undo usage import setup dev sidecar join status cluster backup bench`)
+	oidc login sts exec activity history undo usage import setup dev sidecar gateway join status cluster backup bench`)
 
 // addHelp makes the help of root list the everyday commands, and adds `help --all` for the others.
 func addHelp(root *cobra.Command) {
@@ -26,8 +27,23 @@ func addHelp(root *cobra.Command) {
 		if cmd == root {
 			root.Annotations = map[string]string{"commands": listCommands(root, all)}
 		}
+		cmd.Flags().VisitAll(hideSwitchValue)
 		return showUsage(cmd)
 	})
+}
+
+// switchValue is a value for which pflag prints only the flag's name.
+type switchValue struct{ pflag.Value }
+
+// Type implements [pflag.Value].
+func (switchValue) Type() string { return "bool" }
+
+// hideSwitchValue makes the help print a flag that needs no value as --yes, instead of --yes[=true|false].
+func hideSwitchValue(flag *pflag.Flag) {
+	if flag.NoOptDefVal == "true" {
+		flag.Value = switchValue{flag.Value}
+		flag.Usage = strings.TrimPrefix(flag.Usage, "`BOOL`: ") // of a setting
+	}
 }
 
 // listCommands lists the top-level commands by group.

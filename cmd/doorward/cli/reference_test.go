@@ -98,6 +98,8 @@ func walk(cmd *cobra.Command, visit func(*cobra.Command)) {
 
 // writeReference lays all commands out as one page.
 func writeReference(root *cobra.Command) string {
+	root.PersistentFlags().VisitAll(hideSwitchValue)
+	walk(root, func(cmd *cobra.Command) { cmd.NonInheritedFlags().VisitAll(hideSwitchValue) })
 	var b strings.Builder
 	fmt.Fprintf(&b, "# The command line\n\nEvery command with its flags, as `--help` shows them.\n\n%s\n\n## Contents\n\n| command | |\n|---|---|\n", unwrap(root.Long))
 	for _, cmd := range root.Commands() {
