@@ -92,6 +92,8 @@ func (a *app) text(text string) error {
 	return err
 }
 
+const columnGap = 2 // spaces between the columns of a table
+
 // table is a list for people: a header and a row for each item.
 type table struct {
 	header    []string
@@ -114,7 +116,7 @@ func (a *app) list(items any, t *table) error {
 		return a.csv(append([][]string{header}, t.rows...)...)
 	}
 	var aligned bytes.Buffer
-	w := tabwriter.NewWriter(&aligned, 0, 8, 2, ' ', 0)
+	w := tabwriter.NewWriter(&aligned, 0, 8, columnGap, ' ', 0)
 	for _, row := range append([][]string{t.header}, t.rows...) {
 		for _, cell := range row {
 			fmt.Fprint(w, printable.Line(cell), "\t")
