@@ -2,6 +2,8 @@ package textfile
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -32,20 +34,25 @@ func ReadToken(name string, most int64) (string, error) {
 // The errors for invalid secrets.
 var (
 	ErrNotOneLine = errors.New("a secret has to be one line, and nothing else")
+	ErrExtraLine  = errors.New("it has more than one line")
 	ErrBlankEnd   = errors.New("there is a space at its end, which would become part of the secret: remove it")
 	ErrQuoted     = errors.New("there are quotation marks around it, which would become part of the secret: remove them (`docker run --env-file` keeps them, and shells do not)")
 )
 
-// Secret returns text as a secret, without its trailing line break. It rejects invisible additions: more lines and trailing
-// spaces. For a signing secret, also check [Quoted].
+// Secret returns text as a secret, without the line break and blank lines after it. It rejects invisible additions: more lines
+// and trailing spaces. For a signing secret, also check [Quoted].
 func Secret(text []byte) (string, error) {
 	if err := Valid(text); err != nil {
 		return "", err
 	}
-	secret := strings.TrimRight(string(text), "\r\n")
+	lines := strings.Split(string(text), "\n")
+	secret := strings.TrimRight(lines[0], "\r")
+	extra := slices.IndexFunc(lines[1:], func(line string) bool { return strings.TrimSpace(line) != "" })
 	switch {
-	case secret == "" || strings.ContainsAny(secret, "\r\n"):
+	case secret == "" || strings.Contains(secret, "\r"):
 		return "", ErrNotOneLine
+	case extra >= 0:
+		return "", fmt.Errorf("%w: remove line %d", ErrExtraLine, extra+2)
 	case strings.TrimRight(secret, " \t") != secret:
 		return "", ErrBlankEnd
 	}

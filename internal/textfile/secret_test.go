@@ -27,8 +27,8 @@ func TestASecretInEveryFormIsTheSame(t *testing.T) {
 
 func TestWhatNobodySeesIsNoPartOfASecret(t *testing.T) {
 	for text, want := range map[string]error{
-		"": ErrNotOneLine, "\r\n": ErrNotOneLine, "a\nb": ErrNotOneLine, "secret ": ErrBlankEnd, "secret\t\n": ErrBlankEnd,
-		" secret": nil, `"secret"`: nil,
+		"": ErrNotOneLine, "\r\n": ErrNotOneLine, "a\nb": ErrExtraLine, "secret ": ErrBlankEnd, "secret\t\n": ErrBlankEnd,
+		" secret": nil, `"secret"`: nil, "secret\r\n \r\n\t\n": nil, "secret \n\n": ErrBlankEnd, "\nsecret": ErrNotOneLine, "a\rb": ErrNotOneLine,
 	} {
 		if _, err := Secret([]byte(text)); !errors.Is(err, want) {
 			t.Errorf("%q: %v, want %v", text, err, want)

@@ -14,10 +14,19 @@ func TestASecretInEveryFormIsRead(t *testing.T) {
 			t.Errorf("%q, %v", got, err)
 		}
 	})
-	for in, want := range map[string]string{"": "one line", "two\nlines": "one line", "secret \n": "ends with a space", "\xfcber": "not UTF-8"} {
+	for in, want := range map[string]string{
+		"": "one line", "two\nlines": "remove line 2", "a\n\n \nb\nc\n": "remove line 4", "secret \n": "a space at its end", "\xfcber": "not UTF-8",
+	} {
 		if _, err := secretFrom(strings.NewReader(in), "a pipe"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", in, err)
 		}
+	}
+}
+
+func TestBlankLinesAfterASecretAreIgnored(t *testing.T) {
+	t.Parallel()
+	if got, err := secretFrom(strings.NewReader("secret\r\n \r\n\t\n"), "a pipe"); got != "secret" || err != nil {
+		t.Errorf("%q, %v", got, err)
 	}
 }
 

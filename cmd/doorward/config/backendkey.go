@@ -86,8 +86,8 @@ func (b *BackendKey) fetch(ctx context.Context) (sigv4.Credentials, time.Time, e
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	found, err := client.FromProfileFile(ctx, b.file, b.sts)
-	if err != nil {
-		return sigv4.Credentials{}, time.Time{}, fmt.Errorf("backend_key_file: %w", err)
+	if err != nil { // not wrapped: it would get the hints for the caller's own credentials
+		return sigv4.Credentials{}, time.Time{}, fmt.Errorf("backend_key_file: %v", err)
 	}
 	return sigv4.Credentials{AccessKeyID: iam.AccessKeyID(found.AccessKeyID), Secret: found.SecretAccessKey, Token: found.SessionToken}, found.Expires, nil
 }

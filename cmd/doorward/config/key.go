@@ -45,8 +45,8 @@ func readProfileKey(setting, file string) (sigv4.Credentials, error) {
 		}
 		return ""
 	}, "default")
-	if err != nil {
-		return sigv4.Credentials{}, fmt.Errorf("%s: %w", setting, err)
+	if err != nil { // not wrapped: it would get the hints for the caller's own credentials
+		return sigv4.Credentials{}, fmt.Errorf("%s: %v", setting, err)
 	}
 	return sigv4.Credentials{AccessKeyID: iam.AccessKeyID(found.AccessKeyID), Secret: found.SecretAccessKey, Token: found.SessionToken}, nil
 }
