@@ -2,6 +2,7 @@ package console
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
@@ -44,12 +45,13 @@ func file(name string) ([]byte, error) {
 	return static.ReadFile("static/" + name)
 }
 
-// contentPolicy lets a page have what this server has for it, objects of the S3 server as data and
-// pictures, and nothing inline. Text cannot become HTML either, except where api.js reads an answer as XML. The only form that
+// contentPolicy lets a page have what this server has for it, objects of the S3 server as data,
+// pictures and downloads, and nothing inline. Text cannot become HTML either, except where api.js reads an answer as XML. The only form that
 // leaves a page goes to the loopback port of `doorward login`.
 func contentPolicy(s3 string) string {
 	from := strings.TrimSpace("'self' " + s3)
 	return "default-src 'none'; script-src 'self'; style-src 'self'; connect-src " + from + "; img-src " + from + "; " +
+		"frame-src " + cmp.Or(s3, "'none'") + "; " +
 		"base-uri 'none'; form-action http://127.0.0.1:*; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types answer"
 }
 

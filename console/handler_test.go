@@ -52,7 +52,7 @@ func TestThePageComesWithItsLimits(t *testing.T) {
 	for name, want := range map[string]string{
 		"Content-Type": "text/html; charset=utf-8",
 		"Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self' https://s3.example.org; img-src 'self' https://s3.example.org; " +
-			"base-uri 'none'; form-action http://127.0.0.1:*; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types answer",
+			"frame-src https://s3.example.org; base-uri 'none'; form-action http://127.0.0.1:*; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types answer",
 		"X-Content-Type-Options": "nosniff",
 		"Referrer-Policy":        "no-referrer",
 		"Cache-Control":          "no-cache",

@@ -210,12 +210,12 @@ func TestADateInAnotherYearHasItsYear(t *testing.T) {
 func TestADenialNamesThePolicyThatLacksAnAllow(t *testing.T) {
 	t.Parallel()
 	wantWordings(t, `(text) => reason({ reason: text, principal: "anna" })`, map[string]string{
-		"No policy allows this.":                             "no identity policy allows",
-		"The session policy does not allow this.":            "no session policy allows",
-		"The permissions boundary does not allow this.":      "no boundary policy allows",
-		"A service control policy does not allow this.":      "no service-control policy allows",
-		"The bucket policy does not allow this.":             "no resource policy allows",
-		"The service account's policy does not allow this.":  "no policy of the service account allows",
-		"The policies of the key's owner do not allow this.": "no identity policy of the user allows",
+		"No policy allowed this.":                             "no identity policy allows",
+		"The session policy did not allow this.":              "no session policy allows",
+		"The permissions boundary did not allow this.":        "no boundary policy allows",
+		"A service control policy did not allow this.":        "no service-control policy allows",
+		"The bucket policy did not allow this.":               "no resource policy allows",
+		"The service account's policy did not allow this.":    "no policy of the service account allows",
+		"The policies of the key's owner did not allow this.": "no identity policy of the user allows",
 	})
 }

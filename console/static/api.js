@@ -110,10 +110,18 @@ function followed(headers) {
 // warnings say what a policy that was saved says and probably does not mean.
 const warnings = (headers) => JSON.parse(headers.get("X-Doorward-Warnings") || "[]").map((text) => `Warning: ${text}`).join(" ");
 
+const escapeCharacter = (c) => "\\u" + c.charCodeAt(0).toString(16).padStart(4, "0");
+
+// escapePolicy writes the characters above U+00FF, which IAM rejects in a policy, as JSON escapes. It changes only strings, so that the
+// store can still name a typographic quotation mark around one.
+export const escapePolicy = (text) => text?.replace(/"(?:[^"\\]|\\.)*"/g, (string) =>
+  string.replace(/\\.|([\u0100-\uffff])/g, (found, c) => (c ? escapeCharacter(c) : found)));
+
 // query calls the IAM API, or the STS API for its actions.
 export function query(Action, parameters = {}, by = undefined, seen = undefined) {
   const service = Action.startsWith("AssumeRole") ? "sts" : "iam";
-  const body = encode({ Action, Version: service === "sts" ? "2011-06-15" : "2010-05-08", ...parameters });
+  const policies = { PolicyDocument: escapePolicy(parameters.PolicyDocument), AssumeRolePolicyDocument: escapePolicy(parameters.AssumeRolePolicyDocument) };
+  const body = encode({ Action, Version: service === "sts" ? "2011-06-15" : "2010-05-08", ...parameters, ...policies });
   const headers = { "content-type": "application/x-www-form-urlencoded" };
   return call({ service, method: "POST", path: "/", body, changes: !/^(Get|List|Assume)/.test(Action) }, headers, readXML, by, seen);
 }

@@ -1,10 +1,13 @@
 // The field for policy documents. It numbers the lines, completes actions and condition keys, and tells while somebody
 // types what the store will say.
 
-import { might, v1 } from "./api.js";
+import { escapePolicy, might, v1 } from "./api.js";
 import { replayReport } from "./components/replay.js";
 import { colored } from "./syntax.js";
 import { code, element, note, number } from "./view.js";
+
+// asSent returns a document as the store gets it. A bucket policy can contain any character, and its limit counts bytes.
+export const asSent = (kind, document) => (kind === "bucket" ? document : escapePolicy(document));
 
 // editor makes a text area. Kind is that of the document; "identity" is what users, groups and roles have. What it
 // replaces is compared with it, and templates are documents to begin with, by their names. replay returns the change
@@ -16,11 +19,11 @@ export function editor(kind, text, { replaces, templates, replay, ...attributes 
   const remarks = element("div", { class: "remarks", "aria-live": "polite" });
   const verdicts = element("div", { class: "remarks replay", "aria-live": "polite" });
   const review = async (document) => {
-    const said = await check(kind, document, replaces);
+    const said = await check(kind, asSent(kind, document), asSent(kind, replaces));
     if (document !== area.value) return;
     remarks.replaceChildren(...said);
     if (!replay || document === text && replaces || remarks.querySelector(".problem")) return;
-    const report = await replayReport(replay(document));
+    const report = await replayReport(replay(asSent(kind, document)));
     if (document === area.value) verdicts.replaceChildren(...report);
   };
   const changed = () => {

@@ -65,8 +65,11 @@ export const panel = element("section", { hidden: true, "aria-label": "Uploads" 
 
 let all; // that were begun since nothing was under way
 
+export const isUploading = () => !!all?.jobs.some((job) => !job.ended);
+
 // upload stores files, each with its bucket and key, and returns once none is under way.
 export async function upload(files) {
+  if (all?.stop.signal.aborted) all = undefined;
   all ||= { jobs: [], done: 0, failed: [], stop: new AbortController() };
   const mine = all, jobs = files.map((job) => ({ ...job, sent: 0 }));
   mine.jobs.push(...jobs);
@@ -97,16 +100,23 @@ const bar = (value, max, label) => element("progress", { value, max: max || 1, "
 let drawing;
 const show = () => { drawing ||= requestAnimationFrame(() => { drawing = undefined; draw(); }); };
 
+// The header and its Cancel button stay in the panel, because a button that is replaced loses its focus, and a click in progress.
+const heading = element("h2"), tools = element("div", { class: "buttons" }), header = element("header", {}, heading, tools);
+const cancel = button("Cancel", () => all.stop.abort(new Error("Canceled.")));
+panel.append(header);
+
 function draw() {
-  if (!all) return panel.replaceChildren();
+  while (header.nextSibling) header.nextSibling.remove();
+  panel.hidden = !all;
+  if (!all) return;
   const { jobs, done, failed, stop } = all, sum = (of) => jobs.reduce((total, job) => total + of(job), 0);
   const total = sum((job) => job.file.size), sent = sum((job) => job.sent), over = jobs.every((job) => job.ended);
   const again = () => { const files = failed.map(([job]) => job); all = undefined; return upload(files); };
-  const close = () => { all = undefined; panel.hidden = true; draw(); };
-  panel.hidden = false;
-  panel.replaceChildren(
-    element("header", {}, element("h2", {}, over ? `${many(done, "file")} uploaded` : `Uploading ${number(done)} of ${many(jobs.length, "file")}`),
-      element("div", { class: "buttons" }, over && failed.length > 0 && button("Try again", again), over ? button("Close", close) : button("Cancel", () => stop.abort(new Error("Canceled."))))),
+  const close = () => { all = undefined; draw(); };
+  heading.textContent = over ? `${many(done, "file")} uploaded` : `Uploading ${number(done)} of ${many(jobs.length, "file")}`;
+  if (over) tools.replaceChildren(...(failed.length ? [button("Try again", again)] : []), button("Close", close));
+  else if (!tools.contains(cancel)) tools.replaceChildren(cancel);
+  panel.append(
     ...(over ? [] : [bar(sent, total, "All uploads"), element("p", { class: "note", role: "status" }, `${size(sent)} of ${size(total)}`)]),
     ...(jobs.length > 1 ? jobs : []).filter((job) => !job.ended && job.sent).slice(0, most).map((job) => element("div", { class: "upload" }, element("span", {}, job.file.name), bar(job.sent, job.file.size, job.file.name))),
     ...failed.slice(0, 10).map(([job, error]) => element("p", { class: "problem" }, `${job.file.name}: ${error.message}`)));

@@ -13,25 +13,28 @@ export const deed = (action) => deeds[action] || `${action.replace(/^\w+:/, "").
 export const placeOf = (resource = "") => resource.replace(/^arn:aws:s3:::/, "").replace(/^\*$/, "");
 
 const faults = {
-  SignatureDoesNotMatch: "The secret key is wrong.", InvalidAccessKeyId: "The access key is unknown, disabled or expired.", ExpiredToken: "The session had expired.", InvalidClientTokenId: "The session no longer exists.",
-  RequestTimeTooSkewed: "The clock of the client is wrong.", InvalidToken: "The session has ended, or its token is wrong.", QuotaExceeded: "The bucket or its account is full.", SlowDown: "Too many requests at once.",
+  SignatureDoesNotMatch: "The secret key was wrong.", InvalidAccessKeyId: "The access key was unknown, disabled or expired.", ExpiredToken: "The session had expired.", InvalidClientTokenId: "The session no longer existed.",
+  RequestTimeTooSkewed: "The clock of the client was wrong.", InvalidToken: "The session had ended, or its token was wrong.", QuotaExceeded: "The bucket or its account was full.", SlowDown: "Too many requests at once.",
 };
 const limits = { identity: "No policy allows this.", "service-control": "A service control policy does not allow this.", boundary: "The permissions boundary does not allow this.", session: "The session policy does not allow this.", parent: "The policies of the key's owner do not allow this." };
 
 /** @param {string} layer the kind of policy that lacks an Allow */
 export const describeImplicitDeny = (layer) => limits[layer] || "The bucket policy does not allow this.";
 
-// reason says why a request was refused.
+/** @param {string} text a result of describeImplicitDeny */
+const inPastTense = (text) => text.replace(" allows ", " allowed ").replace(/ do(es)? not /, " did not ");
+
+// reason says why a request was denied. It uses the past tense, because the request may be allowed now.
 export function reason({ reason: text = "", policy, code, principal, access_key_id: key, credential, denied_by_own_policy: isOwn }) {
   const [, layer] = /^no (\S+) policy allows/.exec(text) || [];
   if (credential && code === "InvalidAccessKeyId") return "The access key was rejected.";
-  if (isOwn && /^explicit deny/.test(text)) return `The ${credential.kind}'s own policy explicitly denies this.`;
-  if (/^explicit deny/.test(text)) return `A policy explicitly denies this${policy ? `: ${policy}` : ""}.`;
-  if (layer === "resource" && !principal && !key) return "The request is anonymous, and no bucket policy allows it.";
-  if (text === "no policy of the service account allows") return "The service account's policy does not allow this.";
-  if (text === "no identity policy of the user allows") return limits.parent;
-  if (layer === "session" && credential && !credential.restricted) return "No policy of the LDAP user allows this.";
-  if (layer) return describeImplicitDeny(layer);
+  if (isOwn && /^explicit deny/.test(text)) return `The ${credential.kind}'s own policy explicitly denied this.`;
+  if (/^explicit deny/.test(text)) return `A policy explicitly denied this${policy ? `: ${policy}` : ""}.`;
+  if (layer === "resource" && !principal && !key) return "The request was anonymous, and no bucket policy allowed it.";
+  if (text === "no policy of the service account allows") return "The service account's policy did not allow this.";
+  if (text === "no identity policy of the user allows") return inPastTense(limits.parent);
+  if (layer === "session" && credential && !credential.restricted) return "No policy of the LDAP user allowed this.";
+  if (layer) return inPastTense(describeImplicitDeny(layer));
   return faults[code] || text || code;
 }
 

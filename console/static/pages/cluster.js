@@ -3,7 +3,7 @@
 import { may, v1 } from "../api.js";
 import { copied, dialog, risky } from "../form.js";
 import { table } from "../table.js";
-import { badge, button, code, element, facts, many, note, number, renew, section, title, when } from "../view.js";
+import { badge, button, code, element, facts, many, note, number, renew, section, size, title, when } from "../view.js";
 import { condition, labelOf, readHealth, stateBadge, withLocalTimes } from "../components/health.js";
 import { joinTokens } from "../components/jointokens.js";
 
@@ -41,7 +41,7 @@ const nodes = () => section("Nodes", async (again) => {
     table(["Node", "Role", "Health", "Lag", "Disk", "Version", "Certificate expires", ""], cluster.members, (m) => [
       [addressed(m), m.id === cluster.node && badge("this node")], m.role,
       m.healthy ? badge("Healthy", "good") : [badge("Unhealthy", "bad"), " ", withLocalTimes(m.reason)], number(m.lag),
-      m.free_bytes > 0 && `${m.disk_ms.toFixed(1)} ms, ${number(Math.round(m.free_bytes / 2 ** 30))} GB free`, showVersion(m.version), when(m.certificate_expires),
+      m.free_bytes > 0 && `${m.disk_ms.toFixed(1)} ms, ${size(m.free_bytes)} free`, showVersion(m.version), when(m.certificate_expires),
       may("doorward:ChangeMembers") && cluster.members.length > 1 && [
         m.role === "follower" && button("Promote to voter", async () => { await change(m.id, "promote"); again(); }),
         m.role === "voter" && button("Make leader", async () => { await v1("POST", ["cluster", "transfer"], { body: { to: m.id } }); again(); }),

@@ -3,7 +3,9 @@
 import { dialog } from "../form.js";
 import { address, attached, omittedEntries } from "../s3.js";
 import { save } from "../table.js";
-import { element, many, number, size } from "../view.js";
+import { isUploading } from "../uploads.js";
+import { element, many, number, size, tell } from "../view.js";
+import { headObject } from "./objects.js";
 import { baseName, isFolder, parentOf } from "./paths.js";
 import { runAll } from "./pool.js";
 import { listAll } from "./transfer.js";
@@ -14,13 +16,34 @@ import { maxZipEntries, zip } from "./zip.js";
 const maxArchiveBytes = 2e9; // browsers hold the archive in memory or in temporary files
 
 /**
+ * Downloads in a hidden frame, because Firefox stops all uploads when the page itself navigates.
  * @param {string} bucket
  * @param {string} key
  * @param {string} [versionId]
  */
 export async function downloadFile(bucket, key, versionId) {
-  const href = await address(bucket, key, { versionId, "response-content-disposition": attached(baseName(key)) });
-  element("a", { href, rel: "noreferrer" }).click();
+  const head = await headObject({ bucket, key, versionId }); // a frame cannot report an error
+  if (!head) throw new Error(`${baseName(key)} no longer exists.`);
+  const src = await address(bucket, key, { versionId, "response-content-disposition": attached(baseName(key)) });
+  // A download fires no load event. WebKit fires one instead of downloading if the response has X-Frame-Options.
+  const onload = () => downloadWithoutFrame(src, baseName(key), head.size).catch((error) => tell(error.message));
+  const frame = element("iframe", { src, hidden: true, sandbox: "allow-downloads", onload });
+  document.body.append(frame);
+  setTimeout(() => frame.remove(), 600000); // a download that has started continues
+}
+
+/**
+ * @param {string} href
+ * @param {string} name
+ * @param {number} bytes
+ */
+async function downloadWithoutFrame(href, name, bytes) {
+  if (!isUploading()) return element("a", { href, rel: "noreferrer" }).click();
+  if (bytes > maxArchiveBytes) throw new Error(`Download ${name} when the uploads have finished.`);
+  tell(`Downloading ${name}…`);
+  const response = await fetch(href, { cache: "no-store", credentials: "omit" });
+  if (!response.ok) throw new Error(`${name} could not be downloaded: HTTP ${response.status}.`);
+  save(name, await response.blob());
 }
 
 /**

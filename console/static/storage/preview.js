@@ -25,9 +25,11 @@ export async function preview(bucket, key, type, length) {
   }
   if (!textTypes.test(type) && !textNames.test(key)) return note(`No preview for ${type || "this type"}.`);
   const { responseText } = await s3("GET", bucket, key, { headers: { range: `bytes=0-${maxTextBytes - 1}` } });
-  if (responseText.includes("\0") || responseText.includes("\ufffd")) return note("No preview: the file is not text.");
+  // The range can end inside a character.
+  const text = length > maxTextBytes ? responseText.replace(/\ufffd$/, "") : responseText;
+  if (text.includes("\0") || text.includes("\ufffd")) return note("No preview: the file is not text.");
   return [
-    element("pre", { tabindex: 0, "aria-label": "Preview" }, responseText),
+    element("pre", { tabindex: 0, "aria-label": "Preview" }, text),
     length > maxTextBytes && note(`The first ${size(maxTextBytes)} of ${size(length)}.`),
   ];
 }
