@@ -98,7 +98,7 @@ func TestAClusterIsRun(t *testing.T) {
 	// The other voter gets what a button in its row does.
 	const rows = `const rows = () => [...document.querySelectorAll("tr")].map((row) => ({ row, id: row.querySelector(".note")?.title, role: row.cells[1].innerText }));
 		const { row, id } = await patiently("another voter", () => rows().find((r) => r.role === "voter" && !r.row.innerText.includes("this node")));
-		const use = (text) => [...row.querySelectorAll("button")].find((b) => b.innerText === text).click();`
+		const use = (text) => click([...row.querySelectorAll("button")].find((b) => b.innerText === text));`
 	other := b.run(rows + `use("Make leader"); await patiently("new leader", () => rows().some((r) => r.role === "leader" && r.id === id)); return id`)
 	var now clusterStatus
 	ask(&now, "cluster", "status")

@@ -191,7 +191,7 @@ func TestAnAdministratorsDay(t *testing.T) {
 	alice.doorward(t, "whoami")
 
 	b.visit("#/changes")
-	b.run(`const [row] = await patiently("record", () => { const found = [...document.querySelectorAll("summary")].filter((s) => s.innerText.startsWith("created user alice")); return found.length && found; }); row.click()`)
+	b.run(`const [row] = await patiently("record", () => { const found = [...document.querySelectorAll("summary")].filter((s) => s.innerText.startsWith("created user alice")); return found.length && found; }); click(row)`)
 	b.see("(hidden)")
 
 	b.visit("#/account")
@@ -546,7 +546,7 @@ func TestARefusedRequestIsAllowed(t *testing.T) {
 
 	s.get(t, "alice", "a wrong secret", "/papers/a")
 	b.visit("#/buckets/papers/access")
-	b.see("The secret key is wrong.")
+	b.see("The secret key was wrong.")
 }
 
 // TestUnusedAccessIsTakenAway: what was used stays in the copy.

@@ -22,6 +22,17 @@ func TestHomeShowsTheDiskSpaceOfTheBuiltInServer(t *testing.T) {
 	}
 	b.photographAll("disk-space")
 
+	disk := b.run(`const real = fetch;
+		window.fetch = async (path, request) => { // the real figure changes all the time
+			const response = await real(path, request);
+			return path === "/v1/cluster" ? new Response((await response.text()).replace(/"free_bytes": ?\d+/, '"free_bytes":75000000000')) : response;
+		};
+		await visit("#/cluster");
+		return document.querySelector("[data-title=Disk]").innerText`)
+	if !strings.HasSuffix(disk.(string), " 75.0 GB free") {
+		t.Errorf("a node with 75,000,000,000 free bytes has: %s", disk)
+	}
+
 	b.run(`import("./components/diskspace.js").then(({ diskSpace }) =>
 		document.querySelector("main").append(diskSpace(Promise.resolve([{ disk: { gateway: "s3-2" } }]))))`)
 	b.see("s3-2: the disk space is unknown")

@@ -189,7 +189,7 @@ func TestFilesAreTidiedUp(t *testing.T) {
 		b.press("Rename")
 		b.fill("New name", "fewer")
 		b.submitAndHold(4)
-		b.run(`[...top().querySelectorAll("button")].find((b) => b.innerText === "Cancel").click();
+		b.run(`click([...top().querySelectorAll("button")].find((b) => b.innerText === "Cancel"));
 			await patiently("end of the dialog", () => !document.querySelector("dialog")); window.release()`)
 		b.see("4 files renamed, 1 not renamed")
 		b.press("Close")

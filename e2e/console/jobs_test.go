@@ -30,7 +30,7 @@ func (b *browser) inRow(text, verb string) {
 	b.Helper()
 	b.run(`const row = () => [...document.querySelectorAll("main tbody tr, main .lines-with > li")].find((row) => row.innerText.includes(%s));
 		const found = () => [...row()?.querySelectorAll("button") || []].find((b) => b.innerText === %s && usable(b));
-		(await patiently("button in a row", found)).click(); await patiently("dialog", () => document.querySelector("dialog"))`, text, verb)
+		click(await patiently("button in a row", found)); await patiently("dialog", () => document.querySelector("dialog"))`, text, verb)
 }
 
 func doJobs(t *testing.T, l look) {
@@ -69,6 +69,7 @@ func doJobs(t *testing.T, l look) {
 	b.part("find out why somebody was refused, and allow it for a week", func(t *testing.T) {
 		b.press("Access")
 		b.see("mateo tried to download invoices/2026/summary.csv")
+		b.see("No policy allowed this.")
 		b.inRow("mateo tried", "Why?")
 		b.see("No policy allows this.")
 		b.press("Allow this")
@@ -79,7 +80,7 @@ func doJobs(t *testing.T, l look) {
 		s.answers(t, http.StatusOK, as("mateo"), "GET", "/invoices/2026/summary.csv")
 		b.visit("#/users/mateo")
 		b.see("Only 2026/summary.csv, until")
-		b.run(`document.querySelector("button.can").click()`)
+		b.run(`click(document.querySelector("button.can"))`)
 		b.see("mateo can download invoices/2026/summary.csv")
 		b.press("Close")
 	})

@@ -73,7 +73,7 @@ func TestSuggestAndReplay(t *testing.T) {
 	b.press("Detach all")
 	cancelAfter("backup: GetObject in backups/host1/*")
 	b.visit("#/groups/readers")
-	b.run(`(await patiently("the member", () => document.querySelector("tbody input[type=checkbox]"))).click()`)
+	b.run(`click(await patiently("the member", () => document.querySelector("tbody input[type=checkbox]")))`)
 	b.press("Remove")
 	cancelAfter("backup: GetObject in logs/a")
 	b.visit("#/users/backup")

@@ -279,6 +279,6 @@ func restoreObjects(t *testing.T, s store) {
 	b.fill("Show", "deleted")
 	b.press("todo.txt")
 	b.see("Deleted")
-	b.run(`await patiently("versions", () => document.querySelectorAll("tbody tr").length === 3); [...document.querySelectorAll("tbody tr")].at(-1).querySelectorAll("button")[1].click()`)
+	b.run(`await patiently("versions", () => document.querySelectorAll("tbody tr").length === 3); click([...document.querySelectorAll("tbody tr")].at(-1).querySelectorAll("button")[1])`)
 	b.see("first draft")
 }

@@ -171,7 +171,7 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	}
 	b.visit("#/users")
 	b.see("Role people")
-	b.run(`[...document.querySelectorAll("tbody tr")].find((row) => row.innerText.includes("Role people")).querySelector("input").click(); await see("1 selected")`)
+	b.run(`click([...document.querySelectorAll("tbody tr")].find((row) => row.innerText.includes("Role people")).querySelector("input")); await see("1 selected")`)
 	if offers := b.run(`return document.querySelector(".selection").innerText`).(string); strings.Contains(offers, "Add to groups") || strings.Contains(offers, "Attach policies") || !strings.Contains(offers, "Disable") {
 		t.Errorf("for somebody of a provider, the list offers %s", offers)
 	}
@@ -231,7 +231,7 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 // leave presses what leads to another page, once the browser has said that it will.
 func (b *browser) leave(text string) {
 	b.Helper()
-	b.run(`const text = %s, found = await patiently(text, () => [...document.querySelectorAll("a, button")].find((b) => b.innerText === text)); setTimeout(() => found.click(), 50)`, text)
+	b.run(`const text = %s, found = await patiently(text, () => [...document.querySelectorAll("a, button")].find((b) => b.innerText === text)); aim(found); setTimeout(() => found.click(), 50)`, text)
 }
 
 // arrive waits until the page has an address that begins so.

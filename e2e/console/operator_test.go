@@ -92,7 +92,7 @@ func TestAnOperatorSeesWhatMatters(t *testing.T) {
 		b.visit("#/account")
 		b.press("Policy details")
 		b.see("of the account, policy 1")
-		if shown := b.run(`document.querySelectorAll("td summary").forEach((one) => one.click()); return document.querySelector("main").innerText`).(string); !strings.Contains(shown, "s3:DeleteBucket") || !strings.Contains(shown, "s3:PutBucketPolicy") {
+		if shown := b.run(`document.querySelectorAll("td summary").forEach(click); return document.querySelector("main").innerText`).(string); !strings.Contains(shown, "s3:DeleteBucket") || !strings.Contains(shown, "s3:PutBucketPolicy") {
 			t.Errorf("ada reads %s", shown)
 		}
 	})

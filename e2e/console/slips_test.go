@@ -56,7 +56,7 @@ func TestNobodyGetsMoreThanTheFormSays(t *testing.T) {
 		b.signIn(s.AccessKeyID, s.SecretAccessKey)
 		b.see("Needs attention")
 		b.visit("#/keys?search=alice")
-		b.run(`[...(await patiently("key", () => [...document.querySelectorAll("tbody tr")].find((row) => row.innerText.includes(%s)))).querySelectorAll("button")].find((b) => b.innerText === "Rotate").click()`, strings.Fields(expired)[0])
+		b.run(`click([...(await patiently("key", () => [...document.querySelectorAll("tbody tr")].find((row) => row.innerText.includes(%s)))).querySelectorAll("button")].find((b) => b.innerText === "Rotate"))`, strings.Fields(expired)[0])
 		b.see("has expired")
 		b.press("Create a new key")
 		b.revealed(s)
@@ -68,7 +68,7 @@ func TestNobodyGetsMoreThanTheFormSays(t *testing.T) {
 
 	b.part("the key that a user signs in with keeps its name, and gets another secret", func(t *testing.T) {
 		b.visit("#/users/alice/keys")
-		b.run(`[...(await patiently("key", () => [...document.querySelectorAll("tbody tr")].find((row) => row.innerText.trim().startsWith("alice")))).querySelectorAll("button")].find((b) => b.innerText === "Rotate").click()`)
+		b.run(`click([...(await patiently("key", () => [...document.querySelectorAll("tbody tr")].find((row) => row.innerText.trim().startsWith("alice")))).querySelectorAll("button")].find((b) => b.innerText === "Rotate"))`)
 		b.see("The old secret key stops working immediately")
 		b.press("Rotate")
 		now := b.revealed(s)
@@ -370,7 +370,7 @@ func TestNoObjectIsLost(t *testing.T) {
 		s.object(t, "PUT", "notes", "?versioning=", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
 		s.object(t, "PUT", "notes/2026/may.txt", "", "draft")
 		b.visit("#/objects/notes")
-		b.run(`(await patiently("box", () => document.querySelector(".row input"))).click()`)
+		b.run(`click(await patiently("box", () => document.querySelector(".row input")))`)
 		b.press("Delete")
 		b.press("Delete")
 		b.gone("Folders are deleted with all")

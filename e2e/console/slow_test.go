@@ -52,7 +52,7 @@ func TestASlowAnswerIsNotLost(t *testing.T) {
 	b.part("who presses twice is asked once", func(t *testing.T) {
 		b.run(`await visit("#/users/alice")`)
 		if asked := b.run(`const give = await patiently("button", () => [...document.querySelectorAll("button")].find((b) => b.innerText === "Grant access"));
-			give.click(); give.click(); await see("Folder"); await new Promise((resolve) => setTimeout(resolve, 200)); return document.querySelectorAll("dialog").length`); asked != 1.0 {
+			click(give); give.click(); await see("Folder"); await new Promise((resolve) => setTimeout(resolve, 200)); return document.querySelectorAll("dialog").length`); asked != 1.0 {
 			t.Errorf("%v dialogs are open", asked)
 		}
 		b.press("Cancel")

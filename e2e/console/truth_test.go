@@ -217,7 +217,7 @@ func TestUsersHelpThemselves(t *testing.T) {
 	b.see("Hello, alice")
 	b.visit("#/my-requests")
 	b.see("You tried to download photos/alice.jpg")
-	b.see("No policy allows this.")
+	b.see("No policy allowed this.")
 	if text := b.run(`return document.querySelector("main").innerText`).(string); strings.Contains(text, "bob") {
 		t.Errorf("alice sees what was refused to bob: %s", text)
 	}
