@@ -58,13 +58,13 @@ func (d *webDriver) addUser(s store) {
 	d.press("Add a user")
 	d.fill("Name", "anna")
 	d.photograph("add-user")
+	d.press("Add")
+	d.see("shown only once")
+	d.photograph("secret")
 	if slack := d.run(`return top().getBoundingClientRect().bottom - top().querySelector("form").getBoundingClientRect().bottom
 		+ top().querySelector("h2").offsetHeight`).(float64); slack > 60 {
 		d.Errorf("the dialog is stretched: its title and the space below its form take %v pixels", slack)
 	}
-	d.press("Add")
-	d.see("shown only once")
-	d.photograph("secret")
 	d.press("I have saved it")
 	s.has(d.T, "user/anna", "user", "show", "anna")
 	d.wantPage("#/users/anna")
