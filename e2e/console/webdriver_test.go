@@ -235,6 +235,7 @@ func (d *webDriver) photograph(name string) {
 	if dir == "" {
 		return
 	}
+	d.send("ExecuteAsyncScript", object{"args": []any{}, "script": "setTimeout(arguments[0], 1000)"}) // WebKit returns the last frame that it has drawn
 	picture, err := base64.StdEncoding.DecodeString(d.send("TakeScreenshot", object{"full": false}).(string))
 	if err != nil {
 		d.Fatal(err)
