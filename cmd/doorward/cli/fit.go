@@ -1,27 +1,14 @@
 package cli
 
 import (
-	"io"
 	"slices"
 	"unicode/utf8"
-
-	"golang.org/x/term"
 
 	"github.com/doorward/doorward/internal/printable"
 )
 
 // minCutWidth is the width below which no column is cut, so that IDs stay usable.
 const minCutWidth = 16
-
-// terminalWidth returns the number of columns of w, or 0 if w is not a terminal.
-func terminalWidth(w io.Writer) int {
-	file, ok := unwrapFile(w)
-	if !ok {
-		return 0
-	}
-	width, _, _ := term.GetSize(int(file.Fd()))
-	return max(width, 0)
-}
 
 // fit narrows a table to a width, and reports whether the table was too wide. It removes the optional columns in their order,
 // and then cuts the widest columns. Each character counts as one column.

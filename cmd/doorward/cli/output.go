@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"text/tabwriter"
 
+	"golang.org/x/term"
+
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
@@ -318,6 +320,16 @@ func (a *app) warnReadableOutput() {
 	if warning := a.readableOutputWarning(); warning != "" {
 		a.say("%s", warning)
 	}
+}
+
+// terminalWidth returns the number of columns of standard output, or 0 if that is not a terminal.
+func (a *app) terminalWidth() int {
+	file, ok := unwrapFile(a.Out)
+	if !ok {
+		return 0
+	}
+	width, _, _ := term.GetSize(int(file.Fd()))
+	return max(width, 0)
 }
 
 func unwrapFile(w io.Writer) (*os.File, bool) {
