@@ -90,7 +90,8 @@ func (d *webDriver) downloadDuringUpload(s slowSite) {
 	wantDownload(d.T, d.home, "first draft")
 	d.photograph("download")
 	s.release()
-	d.see("6 files uploaded")
+	// The panel closes itself if all uploads succeed, which moves the buttons.
+	d.run(`await patiently("end of the uploads", () => document.querySelector("[aria-label=Uploads]").hidden)`)
 	s.wantSlowFiles(d.T)
 	d.press("Download")
 	wantDownload(d.T, d.home, "second draft")
