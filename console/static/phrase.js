@@ -103,6 +103,9 @@ const sentences = {
   RecordsDropped: (p) => `omitted ${many(Number(p.count), "call")} from this log`,
   Takeover: () => "recovered the store from one node",
   Rejoin: () => "rejoined a node to the recovered store",
+  Restore: () => "restored the store from a backup",
+  Recover: () => "recovered the store from a stopped node",
+  ReplaceRootKey: () => "replaced the access key of the root user",
 };
 
 /** @type {Record<string, string>} */
