@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/audit"
+	_ "github.com/doorward/doorward/internal/testtransport"
 	"github.com/doorward/doorward/internal/wait"
 )
 
