@@ -238,7 +238,7 @@ func (s seed) WriteTo(w io.Writer) (int64, error) {
 		err := errors.Join(log.Put(s.backup.Records), log.Put([]iam.AuditRecord{{AuditHead: head}}))
 		s.machine.ContinueAudit(log.Place())
 		if err == nil {
-			err = s.cfg.recordOffline(s.machine, Operation{Action: "Restore", Until: until})
+			err = s.cfg.recordOffline(s.machine, Operation{Action: "Restore", Until: until, Covered: head.Sequence})
 		}
 		if err = errors.Join(err, log.Close()); err != nil {
 			return 0, err

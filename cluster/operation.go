@@ -13,6 +13,7 @@ type Operation struct {
 	Sequence uint64 // of its audit record; zero if the state machine assigns it
 
 	Until   iam.Time          // of a restore or recovery: later changes are lost
+	Covered uint64            // of a restore: the last audit record whose change the backup has
 	Missing uint64            // of a recovery: the number of the newest audit records that the node has not copied
 	Node    string            // that has replaced the root key
 	Issued  []iam.AccessKeyID // the new root key

@@ -63,6 +63,10 @@ func (r *Record) Changes() bool {
 	return r.Index != 0 && !beginsSession(r.Action) || r.Outcome == "ok" && slices.Contains(clusterChanges, r.Action)
 }
 
+// RestoredSequence is the parameter of a Restore record with the last record whose change the backup has. If the restore has kept a
+// former audit log, the changes between the two records are lost.
+const RestoredSequence = "changes_until_sequence"
+
 // clusterChanges are the actions that change the cluster's members or keys, or replace its state. Their records have no index.
 var clusterChanges = []string{
 	"POST /v1/cluster/members/{id}/promote", "POST /v1/cluster/members/{id}/remove", "POST /v1/cluster/leave", "POST /v1/cluster/keep",

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -66,26 +67,46 @@ func (read auditReader) next(after uint64) (sequence uint64, hash string, err er
 	return r.Sequence, entries[0].Hash, err
 }
 
-// findLostChanges returns the changes in a node's audit log after the last record that the store has too.
-func findLostChanges(node, store auditReader) ([]audit.Record, error) {
-	after, err := findLastCommon(node, store)
-	lost := []audit.Record{}
-	for err == nil {
-		var entries []audit.Entry
-		if entries, err = node(after, 1000); len(entries) == 0 {
-			break
+// visit calls f for each record after a sequence number.
+func (read auditReader) visit(after uint64, f func(audit.Record)) error {
+	for {
+		entries, err := read(after, 1000)
+		if err != nil || len(entries) == 0 {
+			return err
 		}
 		for _, e := range entries {
 			var r audit.Record
 			if err := json.Unmarshal(e.Record, &r); err != nil {
-				return nil, fmt.Errorf("audit record: %w", err)
+				return fmt.Errorf("audit record: %w", err)
 			}
 			after = r.Sequence
-			if r.Changes() {
-				lost = append(lost, r)
-			}
+			f(r)
 		}
 	}
+}
+
+// findLostChanges returns the changes in a node's audit log after the last record whose change the store has too.
+func findLostChanges(node, store auditReader) ([]audit.Record, error) {
+	common, err := findLastCommon(node, store)
+	if err != nil {
+		return nil, err
+	}
+	last := common
+	err = store.visit(common, func(r audit.Record) { // a restore can keep the records of the changes that it reverts
+		restored, err := strconv.ParseUint(r.Parameters[audit.RestoredSequence], 10, 64)
+		if err == nil && r.Action == "Restore" {
+			last = min(last, restored)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	lost := []audit.Record{}
+	err = node.visit(last, func(r audit.Record) {
+		if r.Changes() {
+			lost = append(lost, r)
+		}
+	})
 	return lost, err
 }
 

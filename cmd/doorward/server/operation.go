@@ -18,6 +18,9 @@ func encodeOperation(o cluster.Operation) []byte {
 	if o.Until != 0 {
 		r.Parameters["changes_until"] = o.Until.ISO()
 	}
+	if o.Covered > 0 {
+		r.Parameters[audit.RestoredSequence] = strconv.FormatUint(o.Covered, 10)
+	}
 	if o.Missing > 0 {
 		r.Parameters["missing_records"] = strconv.FormatUint(o.Missing, 10)
 	}
