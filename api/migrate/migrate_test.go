@@ -229,6 +229,23 @@ func TestWhoAdministersMinIOIsToldWhatAdministersHere(t *testing.T) {
 	}
 }
 
+func TestADenyOfAdminActionsIsNoReasonToAttachAdministrator(t *testing.T) {
+	r, err := MinIO(archive(t, map[string]string{
+		"policies":       `{"reader":{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Action":["admin:CreateUser"]},{"Effect":"Allow","Action":["s3:GetObject"],"Resource":["arn:aws:s3:::*"]}]}}`,
+		"users":          `{"app":{"secretKey":"secret12","status":"enabled"}}`,
+		"user_mappings":  `{"app":{"policy":"reader"}}`,
+		"group_mappings": `{}`, "groups": `{}`, "svcaccts": `{}`,
+	}))
+	if err != nil || len(r.Document.Users) != 1 {
+		t.Fatalf("%+v: %v", r, err)
+	}
+	for _, f := range r.Findings {
+		if strings.Contains(f.Text, administrator) {
+			t.Errorf("the import advises: %s", f.Text)
+		}
+	}
+}
+
 // TestPoliciesThatMinIOTakesAreTidied has forms that MinIO and RustFS store and AWS refuses.
 func TestPoliciesThatMinIOTakesAreTidied(t *testing.T) {
 	const rest = `"Effect":"Allow","Action":["s3:GetObject"],"Resource":["arn:aws:s3:::photos/*"]}`

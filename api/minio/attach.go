@@ -75,7 +75,7 @@ func detach(r *Request) (any, error) {
 	}
 	if len(retained) > 0 {
 		return Partial{iam.Errorf(iam.InvalidInput, "%s still has the imported policy %s, because it has a Deny, and detaching it can grant access. "+
-			"To detach it, use that name. The other policies are detached.", name, strings.Join(retained, " and "))}, nil
+			"To detach it, use that name. Any other named policies are detached.", name, strings.Join(retained, " and "))}, nil
 	}
 	changed = append(changed, without(renamed, changed)...)
 	if len(changed) == 0 {
