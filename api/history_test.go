@@ -28,6 +28,25 @@ func TestTheHistoryHasAStatementInALine(t *testing.T) {
 	w.want(w.json(w.root, "GET", "/v1/history?about=alice", ""), 400, "ValidationError")
 }
 
+// unwrittenHistory lacks the newest change.
+type unwrittenHistory struct{ *memory }
+
+func (h unwrittenHistory) Reach() (behind, to iam.Index) { return 0, h.index - 1 }
+
+func TestAListWarnsIfTheHistoryLacksChanges(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.must(w.root, "CreateGroup", "GroupName", "staff")
+	if warnings := w.json(w.root, "GET", "/v1/history", "").header.Get("X-Doorward-Warnings"); warnings != "" {
+		t.Errorf("a complete history has the warnings %s", warnings)
+	}
+	w.server.node.History = unwrittenHistory{w.store}
+	a := w.json(w.root, "GET", "/v1/history", "")
+	if warnings := a.header.Get("X-Doorward-Warnings"); a.status != 200 || !strings.Contains(warnings, "lacks the newest changes") {
+		t.Errorf("status %d, warnings %q", a.status, warnings)
+	}
+}
+
 func TestWhoReadsTheAuditLogReadsTheHistory(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

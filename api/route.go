@@ -160,6 +160,19 @@ func (s *Server) serveV1(w http.ResponseWriter, r *http.Request, id string) {
 	s.v1.ServeHTTP(w, r)
 }
 
+// serveStream writes a streamed response. The cause of a failure stays in the log, because it can name files of the host.
+func (s *Server) serveStream(w http.ResponseWriter, body v1.Stream, to *route, id string) {
+	hasBegun, err := form.WriteStream(w, body)
+	if err == nil {
+		return
+	}
+	s.node.Log.Error("response was truncated", slog.String("request", id), slog.String("action", to.Pattern), slog.Any("error", err))
+	if hasBegun {
+		panic(http.ErrAbortHandler)
+	}
+	form.RefusalOf(iam.Errorf(iam.ServiceUnavailable, "This node cannot produce the response. Its log has the cause, under request %s.", id)).WriteJSON(w, id)
+}
+
 func (s *Server) serveRoute(w http.ResponseWriter, r *http.Request, to *route) {
 	ctx, cancel := context.WithTimeout(r.Context(), s.node.Timeout)
 	defer cancel()
@@ -175,10 +188,7 @@ func (s *Server) serveRoute(w http.ResponseWriter, r *http.Request, to *route) {
 	}
 	c.RecordSuccess(w.Header(), to.Pattern)
 	if body, ok := answer.(*v1.Stream); ok {
-		if err := form.WriteStream(w, *body); err != nil {
-			s.node.Log.Error("response was truncated", slog.String("request", id), slog.String("action", to.Pattern), slog.Any("error", err))
-			panic(http.ErrAbortHandler)
-		}
+		s.serveStream(w, *body, to, id)
 		return
 	}
 	if answer != nil && !to.addsIndex {

@@ -19,7 +19,7 @@ func (c *Request) WaitForHistory() error {
 			return Unavailable(c.Context.Err())
 		}
 	}
-	return Unavailable(errors.New("the history of this node is not complete yet; try another node"))
+	return Unavailable(errors.New("the history of this node is not complete yet; try another node, or check `doorward status`"))
 }
 
 // ChangesAt returns the changes that the caller has made in a log entry, as far as the node's history has them.

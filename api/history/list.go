@@ -163,6 +163,9 @@ func List(c *call.Call) (*v1.History, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.Form["Marker"] == "" && c.WaitForHistory() != nil {
+		c.Warnings = append(c.Warnings, "The history of this node lacks the newest changes. Use another node, or check `doorward status`.")
+	}
 	answer := &v1.History{Changes: []v1.PastChange{}}
 	limit, read := v1.MaxItems.In(c.Form, call.DefaultItems), 0
 	only, _, notAnID := parseID(c.Form["change"])

@@ -64,7 +64,7 @@ func checkCounts(v *private.Verifier, isStrict bool) error {
 	case v.Counts[private.Damaged].Load() > 0:
 		return errors.New("the directory has damaged objects: restore them from an intact copy, as docs/backups.md describes")
 	case v.Counts[private.Unreadable].Load() > 0:
-		return errors.New("some files cannot be read: run the command as root")
+		return errors.New("some files cannot be read: if this is the server's account, correct their owner and mode; otherwise run the command as root")
 	case isStrict && v.Counts[private.Unchecked].Load()+v.Retimed > 0:
 		return errors.New("some files are unchecked or have other times: if you add or change files in a shell, omit --strict")
 	}

@@ -81,7 +81,7 @@ var (
 	HistoryUnwritable = declare(Condition{
 		Code: "history_unwritable", Component: Node, Severity: Warning,
 		Title:   "A node cannot write the history",
-		Summary: "The newest changes cannot be listed or undone at this node. It takes no snapshots, so its Raft log grows.",
+		Summary: "This node cannot list the newest changes, and cannot undo any. It takes no snapshots, so its Raft log grows.",
 		Remedy:  "Fix the disk or the history directory. The node repeats the write, unless the message asks for a restart.",
 	})
 	AuditLogUnwritable = declare(Condition{
