@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/raft"
 )
 
 // copyTLS copies a node's certificate, as a thief of its disk does.
@@ -36,10 +38,20 @@ func (w *town) remove(gone *started) {
 	w.t.Helper()
 	gone.stop(w.t)
 	w.without(gone)
-	w.until("another leads", func() bool { return w.leader() != nil }) // who asks the one that has gone gets no answer
-	if err := w.leader().Change(w.t.Context(), peer.Change{Op: peer.Remove, ID: gone.ID(), Force: true}); err != nil {
-		w.t.Fatal(err)
-	}
+	w.until("it is removed", func() bool { // on a busy machine, the new leader can lose its short lease during the call
+		leader := w.leader()
+		if leader == nil {
+			return false
+		}
+		if !slices.ContainsFunc(leader.raft.Status().Members, func(m raft.Member) bool { return m.ID == gone.ID() }) {
+			return true
+		}
+		err := leader.Change(w.t.Context(), peer.Change{Op: peer.Remove, ID: gone.ID(), Force: true})
+		if err != nil && !errors.Is(err, raft.ErrUnknownOutcome) {
+			w.t.Fatal(err)
+		}
+		return err == nil
+	})
 	w.until("its certificate is refused", func() bool {
 		for _, n := range w.nodes {
 			ended := false
