@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"math/big"
 	"os"
 	"path/filepath"
@@ -16,6 +17,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/doorward/doorward/api/ldap"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cmd/doorward/config"
 	"github.com/doorward/doorward/iam"
@@ -169,7 +171,7 @@ func TestScrapesFindAFailingDirectoryButDoNotLockItsLookupAccount(t *testing.T) 
 	})
 }
 
-var errLookup = errors.New("the lookup account cannot sign in: invalid credentials")
+var errLookup = fmt.Errorf("%w: bind as the lookup account: invalid credentials", ldap.ErrLookupRejected)
 
 // useDirectory restarts the node with LDAP settings, and waits for the first check of the directory.
 func (s *site) useDirectory() {
