@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/glob"
 	poll "github.com/doorward/doorward/internal/wait"
+	"github.com/doorward/doorward/test/tenanttest"
 )
 
 func TestASingleNodeRetainsItsHistoryWhenWritesFail(t *testing.T) {
@@ -126,8 +127,10 @@ func TestARecoveryThatCannotWriteItsRecordsCanBeRepeated(t *testing.T) {
 	t.Parallel()
 	c := newTown(t).config(0)
 	s, _ := newStore(t, recording(remembering(c)))
+	tenant := tenanttest.Start(t, s.forTenant())
 	s.makes(t, 0, 3)
 	s.records(t, 1)
+	want := s.remembers(t)
 	s.stop(t)
 	failing := recording(remembering(c))
 	failing.Audit = unsyncedAudit{failing.Audit}
@@ -137,9 +140,10 @@ func TestARecoveryThatCannotWriteItsRecordsCanBeRepeated(t *testing.T) {
 	_, _, err := Recover(recording(remembering(c)))
 	failOnError(t, err)
 	s = start(t, recording(remembering(c)))
-	if changed, records := s.remembers(t), s.whole(t); changed != 3 || records == 0 {
-		t.Errorf("the node has %d of 3 changes, and %d audit records", changed, records)
+	if changed, records := s.remembers(t), s.whole(t); changed != want || want < 3 || records == 0 {
+		t.Errorf("the node has %d of %d changes, and %d audit records", changed, want, records)
 	}
+	tenant.Check(s.forTenant())
 }
 
 func TestARecoveryTakesNoSnapshotWhileItsHistoryIsUnwritten(t *testing.T) {
