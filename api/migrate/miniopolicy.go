@@ -118,6 +118,17 @@ func convertMinIOPolicy(src []byte, kind policy.Kind) (document string, notes []
 	return string(out), notes, nil
 }
 
+// administrates reports whether a policy lets its holders administer MinIO's identities.
+func (c *conversion) administrates(name string) bool {
+	var document struct{ Statement []statement }
+	if json.Unmarshal(c.policies[name], &document) != nil {
+		return false
+	}
+	return slices.ContainsFunc(document.Statement, func(st statement) bool {
+		return st.Effect == "Allow" && (slices.Contains(st.Action, "admin:*") || slices.Contains(st.Action, "admin:CreateUser"))
+	})
+}
+
 const createServiceAccount = "doorward:CreateServiceAccount"
 
 // deniesServiceAccounts reports whether a statement denies admin:CreateServiceAccount by a pattern that begins with "admin:".
