@@ -2,7 +2,9 @@ package raft
 
 import (
 	"context"
+	"errors"
 	"reflect"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -68,5 +70,27 @@ func TestFuturesOfTheLibraryCanBeAbandoned(t *testing.T) {
 		} else if !c.IsValid() && reflect.TypeOf(f).Kind() == reflect.Pointer {
 			t.Errorf("%s: has no channel", name)
 		}
+	}
+}
+
+// The library's main goroutine ends at the failed write, and so never responds.
+func TestABootstrapEndsIfItsDiskFails(t *testing.T) {
+	t.Parallel()
+	var isBroken atomic.Bool
+	cfg := fast(t.TempDir())
+	cfg.Disk = func(DiskOp) error {
+		if isBroken.Load() {
+			return syscall.EIO
+		}
+		return nil
+	}
+	s := open(t, cfg, newLedger())
+	isBroken.Store(true)
+	if err := s.Bootstrap(); err == nil {
+		t.Error("the bootstrap has succeeded")
+	}
+	<-s.done
+	if !errors.Is(s.err, ErrDiskFailed) {
+		t.Errorf("the node ends with %v", s.err)
 	}
 }

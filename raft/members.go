@@ -107,7 +107,7 @@ func (n *Node) Bootstrap() error {
 	future := r.BootstrapCluster(hraft.Configuration{Servers: []hraft.Server{{
 		ID: hraft.ServerID(n.id), Address: n.transport.LocalAddr(), Suffrage: hraft.Voter,
 	}}})
-	if err := future.Error(); err != nil {
+	if err := n.answer(future); err != nil {
 		return fmt.Errorf("%w: bootstrap: %w", ErrMember, err)
 	}
 	n.changes.notify() // the only voter need not wait for anybody
