@@ -57,7 +57,7 @@ func Floor(r *http.Request) measure.Work {
 	var day [sha256.Size]byte
 	mac := hmac.New(sha256.New, day[:])
 	sum := make([]byte, 0, sha256.Size)
-	return measure.Work{Name: "bare SHA-256 and HMAC", Do: func(n int) {
+	return measure.Work{Name: baselineName, Do: func(n int) {
 		for range n {
 			digest := sha256.Sum256(canonical)
 			sum = append(sum[:0], digest[:]...)

@@ -54,10 +54,12 @@ func Mixed(ctx context.Context, c workload.Config, t workload.Traffic) (works []
 	}
 	return []measure.Work{
 		newRoundRobinWork("", requests, func(int, *sidecar.Request) {}),
-		newRoundRobinWork("bare SHA-256 and HMAC", requests, func(i int, _ *sidecar.Request) { floors[i].do() }),
+		newRoundRobinWork(baselineName, requests, func(i int, _ *sidecar.Request) { floors[i].do() }),
 		newRoundRobinWork("end to end", requests, func(_ int, q *sidecar.Request) { host.Authorizer.Authorize(ctx, q, &d) }),
 	}, host.Close, nil
 }
+
+const baselineName = "bare SHA-256 and HMAC"
 
 // inbox holds a small batch of requests that a server has just received.
 type inbox struct {

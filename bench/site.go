@@ -2,6 +2,8 @@ package bench
 
 import (
 	"context"
+	"crypto/hmac"
+	"crypto/sha256"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -57,4 +59,17 @@ func (h *SiteHost) Works(ctx context.Context) (read, decide measure.Work) {
 	read = newRoundRobinWork("", requests, func(int, *sidecar.Request) {})
 	decide = newRoundRobinWork("", requests, func(_ int, q *sidecar.Request) { h.Authorizer.Authorize(ctx, q, &d) })
 	return read, decide
+}
+
+// Baseline returns an operation that reads each request, and does only the cryptography of its verification.
+func (h *SiteHost) Baseline() (work measure.Work, err error) {
+	key := hmac.New(sha256.New, []byte(Secret))
+	baselines := make([]cryptoBaseline, len(h.Requests))
+	for i := range h.Requests {
+		baselines[i], err = newCryptoBaseline(&h.Requests[i].Sidecar, key)
+		if err != nil {
+			return work, err
+		}
+	}
+	return newRoundRobinWork(baselineName, h.Requests, func(i int, _ *sidecar.Request) { baselines[i].do() }), nil
 }

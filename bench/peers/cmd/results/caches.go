@@ -10,7 +10,7 @@ import (
 	"github.com/doorward/doorward/bench/workload"
 )
 
-// cacheSites are compared with the first of them.
+// cacheSites are compared with the cryptography of the first site's requests.
 var cacheSites = []struct {
 	name   string
 	size   workload.SiteSize
@@ -44,7 +44,12 @@ func cacheSection(p *page) error {
 		works = append(works, read, decide)
 		memory = append(memory, bytes)
 	}
-	costs := measure.Compare(p.rounds, works...)
+	cryptography, err := hosts[0].Baseline()
+	if err != nil {
+		return err
+	}
+	costs := measure.Compare(p.rounds, append(works, cryptography)...)
+	baseline := costs[len(works)].Beside(costs[0])
 	table := p.figures.Add("caches", "rounds", p.rounds)
 	for i, site := range cacheSites {
 		host := hosts[i]
@@ -60,10 +65,11 @@ func cacheSection(p *page) error {
 		}
 		cost := costs[2*i+1].Beside(costs[2*i])
 		table.Row(site.name, append(bench.Costs(cost),
-			report.Figure{Name: "÷ the first", Unit: report.Ratio, Value: cost.Over(costs[1].Beside(costs[0])).Median},
+			bench.OverFloor(cost, baseline)[0],
 			report.Figure{Name: "memory of the caches", Unit: report.ByteCount, Value: memory[i]},
 			report.Figure{Name: "first request after a change", Unit: report.Nanoseconds, Value: took / float64(site.size.Users)})...)
 	}
+	table.Row(cryptography.Name, append(bench.Costs(baseline), bench.OverFloor(baseline, baseline)[0])...)
 	return nil
 }
 

@@ -16,6 +16,8 @@ const (
 	overMinimal = "÷ minimal"
 )
 
+var smallTraffics = []traffic{{smallGet, true, nil, 4 << 10, 16}, {smallPut, true, front.EncodeTrailer, 4 << 10, 16}}
+
 // deployedSection measures the gateway with the features that sites turn on.
 func deployedSection(p *page) error { return p.withDataPath(21, p.measureDeployed) }
 
@@ -25,7 +27,7 @@ func (p *page) measureDeployed(path *front.DataPath, s schedule) error {
 		return err
 	}
 	table := p.figures.Add(smallTable, "rounds", s.turns)
-	for _, t := range []traffic{{smallGet, true, nil, 4 << 10, 16}, {smallPut, true, front.EncodeTrailer, 4 << 10, 16}} {
+	for _, t := range smallTraffics {
 		costs, err := t.measureCosts(p.ctx, path, s, routes)
 		if err != nil {
 			return err

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/doorward/doorward/bench/peers/front"
@@ -11,9 +12,10 @@ import (
 
 // comparison is a row of the first table.
 type comparison struct {
-	name  string
-	ours  place
-	peers []peer
+	name    string
+	clients int
+	ours    place
+	peers   []peer
 }
 
 // peer is the figure of another product.
@@ -24,10 +26,10 @@ type peer struct {
 
 // summary has the main wins, and every kind of loss against a peer.
 var summary = []comparison{
-	{"one decision over a Unix socket, the server's CPU time", place{decisionTable, ourSidecar, cpuTime}, []peer{{opaServer, place{decisionTable, opaServer, cpuTime}}}},
-	{"the same, median latency", place{decisionTable, ourSidecar, "p50"}, []peer{{opaServer, place{decisionTable, opaServer, "p50"}}}},
-	{"policy decision, 1,000 statements", place{"policies", "1000", "Doorward"}, otherEngines("1000")},
-	{"signed request, verified and authorized", place{"requests", "end to end; 1000 statements", cpuTime},
+	{"one decision over a Unix socket, the server's CPU time", 1, place{decisionTable, ourSidecar, cpuTime}, []peer{{opaServer, place{decisionTable, opaServer, cpuTime}}}},
+	{"the same, median latency", 1, place{decisionTable, ourSidecar, "p50"}, []peer{{opaServer, place{decisionTable, opaServer, "p50"}}}},
+	{"policy decision, 1,000 statements", 1, place{"policies", "1000", "Doorward"}, otherEngines("1000")},
+	{"signed request, verified and authorized", 1, place{"requests", "end to end; 1000 statements", cpuTime},
 		[]peer{{"MinIO's signer and policy engine", place{"requests", "minio-go signer, then minio/pkg policy; 1000 statements", cpuTime}}}},
 	compareProxies("gateway, GET of 4 KiB with TLS and the access log", smallTable, smallGet),
 	compareProxies("gateway, PUT of 4 KiB with TLS and the access log", smallTable, smallPut),
@@ -37,16 +39,17 @@ var summary = []comparison{
 	compareProxies("gateway, 1 GiB, TLS upload with a CRC32 trailer", peersTable, tlsPutTrailer),
 	compareProxies("gateway, 1 GiB, download without TLS", peersTable, plainGet),
 	compareProxies("gateway, 1 GiB, upload with a CRC32 trailer, without TLS", peersTable, plainPut),
-	compareServers("whole stack, ", "stack/32", "GET of 4 KiB", builtInStack, minioServer),
-	compareServers("whole stack, ", "stack/32", "PUT of 4 KiB to a new key", builtInStack, minioServer),
-	compareServers("whole stack, ", "stack/32"+versionedSuffix, versionedPutRow, builtInStack, minioServer),
-	compareServers("whole stack, ", "stack/32"+versionedSuffix, "versioned DELETE of 4 KiB", builtInStack, minioServer),
-	compareServers("whole stack without syncs, ", "stack/versitygw", "GET of 4 KiB", builtInStack+unsynced, versitygwStack),
-	compareServers("whole stack without syncs, ", "stack/versitygw", "overwrite of 4 KiB", builtInStack+unsynced, versitygwStack),
-	compareServers("shared file server, ", filesTable, "PUT of 4 KiB", "doorward-s3", versitygwStack),
-	{"failover, median time until the next write", place{"failover", leaderKilled, "p50"}, []peer{{"etcd", place{etcdFailover, etcdKilled, "p50"}}}},
-	{"unauthenticated writes over HTTP, 128 clients", place{"write", "Doorward over HTTP, 128 writers", "rate"}, etcdPuts},
-	{"IAM API changes, 128 clients", place{"write", "Doorward API, 128 writers", "rate"}, etcdPuts},
+	compareServers("whole stack, ", 32, "stack/32", "GET of 4 KiB", builtInStack, minioServer),
+	compareServers("whole stack, ", 32, "stack/32", "PUT of 4 KiB to a new key", builtInStack, minioServer),
+	compareServers("whole stack, ", 32, "stack/32"+versionedSuffix, versionedPutRow, builtInStack, minioServer),
+	compareServers("whole stack, ", 32, "stack/32"+versionedSuffix, "versioned DELETE of 4 KiB", builtInStack, minioServer),
+	compareServers("whole stack without syncs, ", 1, "stack/versitygw", "GET of 4 KiB", builtInStack+unsynced, versitygwStack),
+	compareServers("whole stack without syncs, ", 1, "stack/versitygw", "overwrite of 4 KiB", builtInStack+unsynced, versitygwStack),
+	compareServers("shared file server, ", 1, filesTable, "PUT of 4 KiB", "doorward-s3", versitygwStack),
+	{"failover, median time until the next write", 1, place{"failover", leaderKilled, "p50"}, []peer{{"etcd", place{etcdFailover, etcdKilled, "p50"}}}},
+	{"unauthenticated writes over HTTP", comparedWriters, place{"write", "Doorward over HTTP, 128 writers", "rate"}, etcdPuts},
+	{"IAM API changes", comparedWriters, place{"write", "Doorward API, 128 writers", "rate"}, etcdPuts},
+	{"AssumeRole with a session policy", comparedWriters, place{"write", "Doorward AssumeRole with a policy, 128 writers", "rate"}, etcdPuts},
 }
 
 var etcdPuts = []peer{{"etcd, unauthenticated puts", place{"write", "etcd, 128 writers", "rate"}}}
@@ -62,21 +65,23 @@ func otherEngines(statements string) (peers []peer) {
 }
 
 func compareProxies(name, table, row string) comparison {
-	return comparison{name, place{table, row, front.Gateway}, []peer{
+	all := slices.Concat(traffics, smallTraffics)
+	i := slices.IndexFunc(all, func(t traffic) bool { return t.name == row })
+	return comparison{name, all[i].clients, place{table, row, front.Gateway}, []peer{
 		{front.HAProxy, place{table, row, front.HAProxy}}, {front.Nginx, place{table, row, front.Nginx}},
 	}}
 }
 
-func compareServers(prefix, table, row, ours, theirs string) comparison {
-	return comparison{prefix + label(row), place{table, row, ours}, []peer{{theirs, place{table, row, theirs}}}}
+func compareServers(prefix string, clients int, table, row, ours, theirs string) comparison {
+	return comparison{prefix + label(row), clients, place{table, row, ours}, []peer{{theirs, place{table, row, theirs}}}}
 }
 
 // summary returns the first table.
 func (p *page) summary() string {
 	var b strings.Builder
-	b.WriteString("| | Doorward | best peer | | Doorward is |\n|---|--:|---|--:|---|\n")
+	b.WriteString("| | clients | Doorward | best peer | | Doorward is |\n|---|--:|--:|---|--:|---|\n")
 	for _, c := range summary {
-		fmt.Fprintf(&b, "| %s | %s |\n", c.name, c.cells(p))
+		fmt.Fprintf(&b, "| %s | %d | %s |\n", c.name, c.clients, c.cells(p))
 	}
 	return b.String()
 }

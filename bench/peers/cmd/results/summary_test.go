@@ -22,12 +22,15 @@ func TestTheFirstScreenShowsWinsAndLosses(t *testing.T) {
 	write.Row("etcd, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 4000})
 	table := p.summary()
 	for _, want := range []string{
-		"| policy decision, 1,000 statements | 120 ns | OPA | 30 µs | 250× better |",
-		"TLS download | 102 ns | HAProxy | 100 ns | level |",
-		"1 GiB, download without TLS | | | | not measured: nginx is not installed |",
-		"until the next write | 600 ms | | | not compared: no etcd |",
-		"| unauthenticated writes over HTTP, 128 clients | 6,000/s | etcd, unauthenticated puts | 4,000/s | 1.5× better |",
-		"| IAM API changes, 128 clients | 2,000/s | etcd, unauthenticated puts | 4,000/s | **2.0× worse** |",
+		"| policy decision, 1,000 statements | 1 | 120 ns | OPA | 30 µs | 250× better |",
+		"TLS download | 2 | 102 ns | HAProxy | 100 ns | level |",
+		"1 GiB, download without TLS | 2 | | | | not measured: nginx is not installed |",
+		"| whole stack, GET of 4 KiB | 32 | | | | not measured |",
+		"| whole stack without syncs, GET of 4 KiB | 1 | | | | not measured |",
+		"| gateway, GET of 4 KiB with TLS and the access log | 16 | | | | not measured |",
+		"until the next write | 1 | 600 ms | | | not compared: no etcd |",
+		"| unauthenticated writes over HTTP | 128 | 6,000/s | etcd, unauthenticated puts | 4,000/s | 1.5× better |",
+		"| IAM API changes | 128 | 2,000/s | etcd, unauthenticated puts | 4,000/s | **2.0× worse** |",
 	} {
 		if !strings.Contains(table, want+"\n") {
 			t.Errorf("no row ends with %q in\n%s", want, table)
