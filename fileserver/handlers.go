@@ -10,12 +10,14 @@ import (
 	"time"
 
 	"github.com/gofiber/fiber/v3"
+	"github.com/valyala/fasthttp"
 	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/s3api"
 	"github.com/versity/versitygw/s3api/middlewares"
 	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 
+	"github.com/doorward/doorward/fileserver/internal/download"
 	"github.com/doorward/doorward/fileserver/internal/multipart"
 )
 
@@ -68,7 +70,11 @@ func configureFiber(server *s3api.S3ApiServer) error {
 	config.Immutable = true
 	copying := fiber.New(config)
 	copying.Use(routes)
-	routes.Server().Handler = copying.Handler()
+	handle := copying.Handler()
+	routes.Server().Handler = func(request *fasthttp.RequestCtx) {
+		handle(request)
+		download.EnableSendfile(request)
+	}
 	routes.Server().DisablePreParseMultipartForm = true
 	routes.Server().WriteBufferSize = writeBufferSize
 	return nil

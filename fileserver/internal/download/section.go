@@ -1,14 +1,13 @@
 package download
 
 import (
-	"bufio"
 	"cmp"
 	"io"
-	"net"
 	"os"
 	"runtime"
 	"syscall"
 
+	"github.com/valyala/fasthttp"
 	"golang.org/x/sys/unix"
 )
 
@@ -19,7 +18,18 @@ const minSendfile = 8 << 10
 type section struct {
 	file         *os.File
 	offset, left int64
-	conn         net.Conn // of the response
+	socket       syscall.Conn // set if the body bypasses the buffer of the HTTP server
+}
+
+// EnableSendfile lets a large download go from its file straight to the connection. Call it after all handlers have returned: until
+// then, the body can still be read for another purpose.
+func EnableSendfile(request *fasthttp.RequestCtx) {
+	body, isSection := request.Response.BodyStream().(*section)
+	socket, isSocket := request.Conn().(syscall.Conn)
+	if isSection && isSocket && body.left >= minSendfile && runtime.GOOS == "linux" { // elsewhere, sendfile does not advance the offset
+		request.Response.ImmediateHeaderFlush = true
+		body.socket = socket
+	}
 }
 
 func (s *section) Close() error { return s.file.Close() }
@@ -33,16 +43,11 @@ func (s *section) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// WriteTo is called by the HTTP server, with the buffer of the connection.
+// WriteTo is called by the HTTP server, after it has written the headers.
 func (s *section) WriteTo(w io.Writer) (int64, error) {
 	length := s.left
-	buffer, isBuffer := w.(*bufio.Writer)
-	socket, isSocket := s.conn.(syscall.Conn)
-	if isBuffer && isSocket && length >= minSendfile && runtime.GOOS == "linux" { // elsewhere, sendfile does not advance the offset
-		if err := buffer.Flush(); err != nil {
-			return 0, err
-		}
-		if err := s.sendfile(socket); err != unix.EINVAL { // the file system does not support it
+	if s.socket != nil {
+		if err := s.sendfile(); err != unix.EINVAL { // the file system does not support it
 			return length - s.left, err
 		}
 	}
@@ -50,8 +55,8 @@ func (s *section) WriteTo(w io.Writer) (int64, error) {
 	return length - s.left, err
 }
 
-func (s *section) sendfile(socket syscall.Conn) error {
-	raw, err := socket.SyscallConn()
+func (s *section) sendfile() error {
+	raw, err := s.socket.SyscallConn()
 	if err != nil {
 		return err
 	}
