@@ -46,7 +46,8 @@ type Garage struct {
 
 const garageConfig = `metadata_dir = "%[1]s/meta"
 data_dir = "%[1]s/data"
-db_engine = "sqlite"
+db_engine = "lmdb"
+lmdb_map_size = "1G"
 replication_factor = 1
 rpc_bind_addr = %[2]q
 rpc_public_addr = %[2]q
