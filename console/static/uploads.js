@@ -116,9 +116,10 @@ function draw() {
   heading.textContent = over ? `${many(done, "file")} uploaded` : `Uploading ${number(done)} of ${many(jobs.length, "file")}`;
   if (over) tools.replaceChildren(...(failed.length ? [button("Try again", again)] : []), button("Close", close));
   else if (!tools.contains(cancel)) tools.replaceChildren(cancel);
+  // Files that wait get a row too. Otherwise the panel's height would vary, and the list below it would move under the pointer.
   panel.append(
     ...(over ? [] : [bar(sent, total, "All uploads"), element("p", { class: "note", role: "status" }, `${size(sent)} of ${size(total)}`)]),
-    ...(jobs.length > 1 ? jobs : []).filter((job) => !job.ended && job.sent).slice(0, most).map((job) => element("div", { class: "upload" }, element("span", {}, job.file.name), bar(job.sent, job.file.size, job.file.name))),
+    ...(jobs.length > 1 ? jobs : []).filter((job) => !job.ended).slice(0, most).map((job) => element("div", { class: "upload" }, element("span", {}, job.file.name), bar(job.sent, job.file.size, job.file.name))),
     ...failed.slice(0, 10).map(([job, error]) => element("p", { class: "problem" }, `${job.file.name}: ${error.message}`)));
   if (over && !failed.length && !stop.signal.aborted) setTimeout(() => all?.jobs === jobs && jobs.every((job) => job.ended) && close(), 4000);
 }

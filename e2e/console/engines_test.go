@@ -81,6 +81,7 @@ func (d *webDriver) downloadDuringUpload(s slowSite) {
 	d.see("todo.txt")
 	d.run(chooseFiles, slowFiles)
 	s.waitForUploads(d.T)
+	d.see("Uploading 0 of 6 files") // the panel has moved the list
 	d.photograph("upload")
 	d.press("todo.txt")
 	d.see("second draft")

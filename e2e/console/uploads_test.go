@@ -113,6 +113,21 @@ func TestThePageWorksDuringAnUpload(t *testing.T) {
 		mouse("mouseReleased")
 		b.see("1 file uploaded")
 	})
+	b.part("the list of files stays in place while the progress changes", func(t *testing.T) {
+		const position = `return document.querySelector("[aria-label=Uploads]").nextElementSibling.offsetTop`
+		b.ask("Fetch.enable", map[string]any{"patterns": []any{map[string]any{"urlPattern": "*/notes/*"}}}) // pauses the requests
+		b.run(chooseFiles, []string{"small", "slowly1", "slowly2", "slowly3", "slowly" + strings.Repeat(" wide", 45)})
+		b.see("Uploading 0 of 5 files")
+		first := b.run(position)
+		b.ask("Fetch.disable", map[string]any{})
+		b.see("Uploading 1 of 5 files")
+		b.see("slowly wide")
+		if last := b.run(position); last != first {
+			t.Errorf("the list has moved from %v to %v", first, last)
+		}
+		b.press("Cancel")
+		b.see("1 file uploaded")
+	})
 	b.part("the next upload continues during downloads", func(t *testing.T) {
 		s.held.Store(0)
 		b.run(chooseFiles, slowFiles)
