@@ -164,8 +164,8 @@ func (c *conn) greet(ctx context.Context, config *Config, by time.Time) error {
 
 func (c *conn) up() bool { return !c.broken.Load() }
 
-// fail breaks the connection for all who wait, and returns what they get to hear. It must
-// not be called from within receive, which Close waits for.
+// fail breaks the connection for all waiting calls, and returns their error. It holds mu while Close
+// waits for receive, so receive must neither call it nor lock mu.
 func (c *conn) fail(err error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -297,12 +297,8 @@ func (c *conn) leave(call *call) {
 	<-c.limit
 }
 
-// lone reports whether nobody but the reader waits for an answer.
-func (c *conn) lone() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return len(c.waiting) == 1
-}
+// lone reports whether the reader is the only call. It runs within receive; see [conn.fail].
+func (c *conn) lone() bool { return len(c.limit) == 1 }
 
 // maxUnsent is how many bytes may wait for the sidecar to read them.
 const maxUnsent = protocol.MaxAnswer
