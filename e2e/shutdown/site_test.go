@@ -126,10 +126,12 @@ func (s *site) startStandalone() *service {
 func (s *site) startService(healthAddress string, env []string, args ...string) *service {
 	v := &service{site: s, env: env, args: args, readyURL: "http://" + healthAddress + "/readyz"}
 	s.Cleanup(func() {
+		if err := v.running.Stop(); err != nil {
+			s.Errorf("%s: %v", args[0], err)
+		}
 		if s.Failed() && v.running != nil {
 			s.Logf("%s:\n%s", args[0], v.running.Tail())
 		}
-		s.must(v.running.Stop())
 	})
 	v.start()
 	return v
