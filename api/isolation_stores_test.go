@@ -244,6 +244,11 @@ func providerHost(name string) string {
 // sendAs sends a request. Both stores generate the same ids and secrets for it.
 func (s *tenantStore) sendAs(caller int, q tenantRequest) answer {
 	s.dice.roll(1 << 20)
+	return s.sendNext(caller, q)
+}
+
+// sendNext continues the random numbers of the last request, so that the store does not take this one for its retry.
+func (s *tenantStore) sendNext(caller int, q tenantRequest) answer {
 	s.sent = http.Header{}
 	if q.account != "" {
 		s.sent.Set(call.AccountHeader, q.account)

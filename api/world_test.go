@@ -244,8 +244,16 @@ func newWorldAt(t testing.TB, level uint16, config call.Config) *world {
 		t.Fatal(err)
 	}
 	w.http = httptest.NewServer(w.server)
+	t.Cleanup(w.checkIntact)
 	t.Cleanup(w.http.Close)
 	return w
+}
+
+// checkIntact fails the test if anything has written to a stored record.
+func (w *world) checkIntact() {
+	if !w.store.machine.View().IsIntact() {
+		w.t.Error("a stored record was changed in place: copy a record, and its lists, before writing or decoding into it")
+	}
 }
 
 func (w *world) initialize() {

@@ -755,6 +755,9 @@ func same(t *rapid.T, what string, a, b *Machine) {
 	if !bytes.Equal(written(t, a), written(t, b)) {
 		t.Fatalf("%s: snapshots differ", what)
 	}
+	if !a.Snapshot().IsIntact() || !b.Snapshot().IsIntact() {
+		t.Fatalf("%s: the verification fails", what)
+	}
 }
 
 func written(t *rapid.T, m *Machine) []byte {

@@ -34,6 +34,15 @@ func (s *Snapshot) Time() iam.Time { return s.time }
 // Audit returns how far the audit log had come.
 func (s *Snapshot) Audit() wire.Audit { return s.audit }
 
+// IsIntact is [state.View.IsIntact], and covers the remembered requests too. A snapshot that is not intact cannot be read back.
+func (s *Snapshot) IsIntact() bool {
+	var sum state.Sum
+	for r := range s.requests.all() {
+		sum = sum.Add(r.Sum())
+	}
+	return sum == s.sum && s.view.IsIntact()
+}
+
 // Write writes the snapshot. Term is that of the entry at the view's index, for
 // those who inspect the file; zero if it is not known.
 func (s *Snapshot) Write(w io.Writer, term uint64, records ...iam.AuditRecord) error {

@@ -16,17 +16,25 @@ import (
 // Settings are those of the store as the API shows them.
 type Settings struct{ v1.Settings }
 
-// DescribeSettings fills in the defaults.
+// DescribeSettings fills in the defaults. The result shares no list with s, so a request can be decoded into it.
 func DescribeSettings(s iam.Settings) Settings {
 	return Settings{v1.Settings{
 		PolicySize: iam.Or(s.PolicySize, entity.DefaultPolicySize), KeysPerUser: iam.Or(s.KeysPerUser, 2),
 		ServiceAccounts: iam.Or(s.ServiceAccounts, 100), AttachedPolicies: iam.Or(s.AttachedPolicies, 10),
 		GroupsPerUser: iam.Or(s.GroupsPerUser, 10), MaxStaleness: iam.Or(s.MaxStaleness, iam.DefaultMaxStaleness),
 		MinSession: iam.Or(s.MinSession, call.MinSession), MaxSession: iam.Or(s.MaxSession, call.MaxSelfSession),
-		SelfAssume: !s.NoSelfAssume, UnknownRole: !s.UnknownRoleDenied, KeyMaxAge: s.KeyMaxAge, GuardRails: s.GuardRails,
+		SelfAssume: !s.NoSelfAssume, UnknownRole: !s.UnknownRoleDenied, KeyMaxAge: s.KeyMaxAge, GuardRails: cloneLevels(s.GuardRails),
 		ManageServiceAccounts: s.ManageServiceAccounts, MaxSignInAge: iam.Or(s.MaxSignInAge, ancestry.DefaultSignInAge),
 		NoPublicAccess: append([]string{}, s.NoPublicAccess...),
 	}}
+}
+
+func cloneLevels(levels [][]string) [][]string {
+	levels = slices.Clone(levels)
+	for i := range levels {
+		levels[i] = slices.Clone(levels[i])
+	}
+	return levels
 }
 
 // settingsRecord is where the settings are stored.

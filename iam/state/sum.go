@@ -83,6 +83,21 @@ func (v *View) Sum() Sum { return v.public.total }
 // SecretSum returns the sum of all other fields, including sealed secrets. It is equal on all nodes, and zero on sidecars.
 func (v *View) SecretSum() Sum { return v.secrets }
 
+// IsIntact reports whether the records still match the sums. It is false if a record was written to while it was in this view or
+// an earlier one, even if it has been replaced since. It reads all records, and the view must not be narrow.
+func (v *View) IsIntact() bool {
+	b := NewBuilder()
+	for t := iam.TableUsers; t <= iam.LastTable; t++ {
+		tables[t].tallyAll(b, v.mustBeWide())
+	}
+	for i := range Buckets {
+		if b.view.BucketSum(i) != v.BucketSum(i) {
+			return false
+		}
+	}
+	return b.view.Sum() == v.Sum() && b.view.SecretSum() == v.SecretSum() && b.view.LevelSums() == v.LevelSums()
+}
+
 // BucketSum returns the part of [View.Sum] and [View.LevelSums] that stands for bucket i of [Buckets].
 func (v *View) BucketSum(i int) Sum { return v.public.bucket(i) }
 

@@ -36,6 +36,9 @@ func TestEveryFieldCounts(t *testing.T) {
 				change(leaf)
 			}
 			v := viewOf(record)
+			if isShared := kind.Name() != "Settings" && kind.Name() != "Store"; !v.IsIntact() || isShared && base.IsIntact() { // a view copies those two
+				t.Errorf("%s: IsIntact is %t for a new view, and %t after a write in place", path, v.IsIntact(), base.IsIntact())
+			}
 			switch {
 			case v.Sum() == base.Sum() && v.SecretSum() == base.SecretSum():
 				t.Errorf("%s does not count: add it to its record in package record", path)
@@ -363,5 +366,42 @@ func contains[R any](seq func(func(*R) bool), want *R) bool {
 func must(t *rapid.T, ok bool, format string, args ...any) {
 	if !ok {
 		t.Fatalf(format, args...)
+	}
+}
+
+func TestDamageIsDetectedWhereverItIs(t *testing.T) {
+	ann := func() iam.Change { return iam.Change{User: &iam.User{Account: acct, Name: "ann"}} }
+	for name, damage := range map[string]func(*View) *View{
+		"a list of the settings is written to": func(v *View) *View {
+			v.Settings().GuardRails[0][0] = "edited"
+			return v
+		},
+		"a damaged record is replaced": func(v *View) *View {
+			u, _ := v.User(acct, "ann")
+			u.Created++
+			return v.Apply(2, []iam.Change{ann()})
+		},
+		"a bit of the sum flips": func(v *View) *View {
+			v.public.total[1] ^= 1
+			return v
+		},
+		"a bit of a bucket's sum flips": func(v *View) *View {
+			i := BucketOf(ann())
+			v.public.chunks[i/bucketsPerChunk][i%bucketsPerChunk][0] ^= 1
+			return v
+		},
+		"a bit of a level's sum flips": func(v *View) *View {
+			b := v.Edit()
+			b.editExtension(iam.BaseLevel + 1).sum[0] ^= 1
+			return b.View(2)
+		},
+	} {
+		v := Empty().Apply(1, []iam.Change{ann(), {Settings: &iam.Settings{GuardRails: [][]string{{"stored"}}}}})
+		if !v.IsIntact() {
+			t.Fatal("a new view is not intact")
+		}
+		if damage(v).IsIntact() {
+			t.Errorf("%s: the view passes", name)
+		}
 	}
 }

@@ -150,11 +150,14 @@ func (s *Store) run(name string, work func(context.Context) error) {
 	s.parts = append(s.parts, service.Start(name, work))
 }
 
-// Close stops the store and its sidecars, and removes its directory.
+// Close stops the store and its sidecars, and removes its directory. It fails if anything has written to a stored record.
 func (s *Store) Close() error {
 	var errs []error
 	for _, part := range slices.Backward(s.parts) {
 		errs = append(errs, part.Stop())
+	}
+	if s.Cluster != nil && !s.Cluster.View().IsIntact() {
+		errs = append(errs, errors.New("a stored record was changed in place: copy a record, and its lists, before writing or decoding into it"))
 	}
 	return errors.Join(append(errs, os.RemoveAll(s.dir))...)
 }
