@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -18,16 +19,26 @@ func TestNoCallWritesToAStoredRecord(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	s := newTenantStore(t, newIdentityProvider(t), false)
-	s.callers = []credentials{s.callers[0], s.root}
+	s.callers = append(s.callers, s.root)
+	s.own["/backends/ceph"] = "/backends/second"
 	edits, rejections := 0, 0
 	for _, r := range listTenantRoutes(t) {
+		caller, isAccepted := s.findCaller(r)
+		if !isAccepted { // the operator manages some records of a tenant
+			r.sample.account = ownAccount
+			caller, isAccepted = s.findCaller(r)
+		}
+		if !isAccepted {
+			r.sample.account = ""
+		}
+		if !isAccepted && failingSamples[r.name] == "" && !alwaysRejected.MatchString(r.name) {
+			t.Errorf("%s is not tested, because its sample request fails for every caller", r.name)
+		}
 		for _, set := range slices.Concat(r.parameters, listFieldSetters(r.name), []parameterSetter{keepSample}) {
-			for caller := range s.callers {
-				changed, rejected := s.repeatCall(t, r, set, caller)
-				edits += max(changed-1, 0)
-				rejections += rejected
-				s.reset()
-			}
+			changed, rejected := s.repeatCall(t, r, set, caller)
+			edits += max(changed-1, 0)
+			rejections += rejected
+			s.reset()
 		}
 	}
 	t.Logf("%d calls have edited the result of another, and %d were rejected", edits, rejections)
@@ -36,8 +47,24 @@ func TestNoCallWritesToAStoredRecord(t *testing.T) {
 	}
 }
 
+// alwaysRejected matches the routes that need a real node, a gateway or an empty account. Their other tests use stores that are
+// verified when they close.
+var alwaysRejected = regexp.MustCompile(` /v1/(cluster|health$|audit$|buckets/\{name\}/(comparison|preparation)$)|^DELETE /v1/accounts/\{account\}$`)
+
+// findCaller returns the first caller whose sample request succeeds, or else the last: the operator.
+func (s *tenantStore) findCaller(r tenantRoute) (caller int, isAccepted bool) {
+	for caller = range s.callers {
+		isAccepted = s.sendNext(caller, r.sample.withNames(s.own)).status < http.StatusBadRequest
+		s.reset()
+		if isAccepted {
+			break
+		}
+	}
+	return caller, isAccepted
+}
+
 // repeatedValues has at least two valid values for a document, a name, a number and a boolean. See [fillType].
-var repeatedValues = []string{allow("*", "*"), allow("s3:*", "*"), "target", "admin", "?", "readonly", allow("*", "*")}
+var repeatedValues = []string{allow("*", "*"), allow("s3:*", "*"), "target", "admin", "?", "true", "readonly", allow("*", "*")}
 
 // repeatCall sends a route's sample with each value in one parameter. It counts the calls that change the state, and the rejected ones.
 func (s *tenantStore) repeatCall(t *testing.T, r tenantRoute, set parameterSetter, caller int) (changed, rejected int) {
