@@ -71,7 +71,7 @@ func (a *app) listChanges(changes []v1.PastChange) error {
 		for _, e := range x.Effects {
 			err := error(nil)
 			if a.output == outputCSV {
-				err = a.csv([]string{x.ID, x.Time, string(x.Caller), call, effectLine(e)})
+				err = a.csv([]string{x.ID, x.Time, string(x.Caller), call, e.Lines()[0]})
 			} else {
 				err = a.showEffect(e)
 			}
@@ -86,45 +86,13 @@ func (a *app) listChanges(changes []v1.PastChange) error {
 	return nil
 }
 
-var signs = map[string]string{"added": "+", "removed": "-", "changed": "~"}
-
-// effectLine formats one effect as a line.
-func effectLine(e v1.Effect) string {
-	line := signs[e.Change] + " " + e.Of
-	for _, word := range []string{e.What, e.Name} {
-		if word != "" {
-			line += " " + word
+func (a *app) showEffect(e v1.Effect) error {
+	for _, line := range e.Lines() {
+		if err := a.print("  %s", line); err != nil {
+			return err
 		}
 	}
-	switch {
-	case e.Before != "" && e.After != "":
-		line += ": " + e.Before + " → " + e.After
-	case e.Before != "":
-		line += ": " + e.Before + " → none"
-	case e.After != "":
-		line += ": " + e.After
-	}
-	if e.Until != "" {
-		line += " until " + e.Until
-	}
-	if e.Policy != nil && e.Policy.Verdict != "" {
-		line += ": " + e.Policy.Verdict
-	}
-	return line
-}
-
-func (a *app) showEffect(e v1.Effect) error {
-	err := a.print("  %s", effectLine(e))
-	if e.Policy == nil {
-		return err
-	}
-	for _, s := range e.Policy.Removed {
-		err = errors.Join(err, a.print("      - %s", s))
-	}
-	for _, s := range e.Policy.Added {
-		err = errors.Join(err, a.print("      + %s", s))
-	}
-	return err
+	return nil
 }
 
 func newUndo(a *app) *cobra.Command {
