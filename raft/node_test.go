@@ -9,6 +9,7 @@ import (
 	"hash/fnv"
 	"io"
 	"runtime"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -503,8 +504,8 @@ func TestANodeThatCannotRestoreItsSnapshotSaysWhy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := n.Run(t.Context()); !errors.Is(err, errNewer) {
-		t.Errorf("Run: %v, want the reason", err)
+	if err := n.Run(t.Context()); !errors.Is(err, errNewer) || !strings.Contains(err.Error(), s.snaps.newestID()) || errors.Is(err, ErrCorrupt) {
+		t.Errorf("Run: %v, want the reason and the folder, and no advice to move it", err)
 	}
 }
 

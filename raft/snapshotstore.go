@@ -244,6 +244,18 @@ func checkSnapshots(dir string, store hraft.SnapshotStore) (newest hraft.Snapsho
 	return *list[0], nil
 }
 
+// explainUnreadSnapshot adds the folder and the remedy to the reason why the state machine has rejected the newest snapshot.
+func (n *Node) explainUnreadSnapshot(cause error) error {
+	folder := filepath.Join(n.snaps.dir, n.snaps.newestID())
+	if !errors.Is(cause, ErrCorrupt) { // such as the snapshot of a later release
+		return fmt.Errorf("cannot load the snapshot %s: %w", folder, cause)
+	}
+	if first, _ := n.entries.FirstIndex(); first == 1 {
+		return newCorruptError(folder, cause, "move that folder away, and start the node again: its log is complete")
+	}
+	return newCorruptError(folder, cause, snapshotRemedy(n.snaps.dir))
+}
+
 // snapshotRemedy says what to do about a damaged snapshot. If it is the only one, the log behind it
 // may be empty, and a node without both would begin a store without users.
 func snapshotRemedy(dir string) string {

@@ -597,9 +597,8 @@ func (r *snapshotReader) verified() (*Snapshot, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
-	if at := PositionOf(v); at != r.header.Position || v.SecretSum() != r.header.SecretSum {
-		return nil, fmt.Errorf("%w: its records are at %+v with secrets %v, the header declares %+v with secrets %v",
-			ErrCorrupt, at, v.SecretSum(), r.header.Position, r.header.SecretSum)
+	if PositionOf(v) != r.header.Position || v.SecretSum() != r.header.SecretSum {
+		return nil, fmt.Errorf("%w: its records do not match the position and checksums in its header", ErrCorrupt)
 	}
 	var requests state.Sum
 	for i := range r.requests {
