@@ -253,5 +253,5 @@ func (s seed) WriteTo(w io.Writer) (int64, error) {
 	if err := errors.Join(s.past.Save(s.machine.View().Store(), origin), s.writeRecord(s.recordOf(s.keys.Load()))); err != nil {
 		return 0, err
 	}
-	return snapshot{s.machine.Snapshot(), nil, nil}.WriteTo(w)
+	return snapshot{Snapshot: s.machine.Snapshot()}.WriteTo(w)
 }

@@ -90,7 +90,7 @@ type Config struct {
 
 	// ReconcileEvery is how often the leader asks the others how they are, 1 s;
 	// MeetEvery how often a node without a leader looks for one, 5 s; CompareEvery how
-	// often a node compares its state with the leader's, 30 s.
+	// often a node compares its state with the others', and verifies it, 30 s.
 	ReconcileEvery, MeetEvery, CompareEvery time.Duration
 
 	// Version is this build's, for the status of the cluster.

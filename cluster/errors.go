@@ -35,6 +35,9 @@ var (
 	// ask another node, and see Node.Trouble.
 	ErrDiverged = errors.New("cluster: the state of this node differs from that of the others; use another node")
 
+	// ErrDamaged: records have changed in the memory of this node. Node.Run returns it, and no snapshot of them is saved.
+	ErrDamaged = errors.New("cluster: the state in this node's memory is damaged, by a defect or by faulty memory; start the node again, which rebuilds the state from its disk, and repeat the changes that it has lost")
+
 	// ErrClockWrong: the clock of this node differs from those of the others. Nothing happened; use another node.
 	ErrClockWrong = fmt.Errorf("cluster: this node accepts no changes; %w", iam.ErrUnchanged)
 

@@ -27,7 +27,7 @@ var (
 	metricGossip    = metric("gossip_members", "Nodes of the store by gossip state; none if gossip is off.", "state")
 	metricLevel     = metric("feature_level", "Cluster version.")
 	metricHealthy   = metric("healthy", "1 while this node is healthy.")
-	metricLost      = metric("lost_changes", "Minimum number of changes that a sidecar or node had seen but the store no longer has, in the last 7 days: disks were rolled back to an older state.")
+	metricLost      = metric("lost_changes", "Minimum number of changes that a sidecar or node had seen but the store no longer has, in the last 7 days: disks were rolled back to an older state, or the memory of a node was damaged.")
 	metricOther     = metric("other_histories", "Nodes seen in the last minute that are on the other side of a restore or recovery of this store (split brain).")
 	metricClosed    = metric("closes_buckets", "1 while gateways deny access to newer buckets without an owner, because a recovery is not finished.")
 	metricBackup    = metric("last_backup_timestamp_seconds", "Time of the last backup of the store known to this node; 0: never.")

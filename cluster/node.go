@@ -89,7 +89,7 @@ func openNode(cfg Config) (*Node, error) {
 		k.joined = record.Joined
 		n.keys.Store(k)
 	}
-	n.replica = &replica{past: n.past, machine: n.machine, secrets: &n.secrets, keys: &n.keys, recorder: recorder{audit: cfg.Audit, log: n.log}, Writer: changes.Writer{History: cfg.History, Logger: n.log}}
+	n.replica = &replica{past: n.past, machine: n.machine, secrets: &n.secrets, verifier: &n.verifier, keys: &n.keys, recorder: recorder{audit: cfg.Audit, log: n.log}, Writer: changes.Writer{History: cfg.History, Logger: n.log}}
 	if cfg.Listen != "" {
 		cfg.Raft.Network, cfg.Raft.Recall = n.openMesh, n.previousPosition
 	}
@@ -146,6 +146,7 @@ func assemble(s *store) *Node {
 	n.demand = demand.New(s.cfg.Now)
 	n.certificates = &certificates{store: s, members: n.membership, sidecars: n.feedServer}
 	n.selfCheck = &selfCheck{store: s, members: n.membership, sidecars: n.feedServer, certificates: n.certificates, started: time.Now()}
+	n.verifier.due = make(chan struct{}, 1)
 	n.upkeep = &upkeep{store: s, members: n.membership, certificates: n.certificates, gossip: n.gossiper}
 	s.admitted, s.site = n.certificates.admitted, n.nearSite
 	s.checkClock = n.selfCheck.rejectWrongClock
@@ -164,14 +165,13 @@ func (n *Node) Run(ctx context.Context) error {
 	port := begin(n.portLoops()...)
 	log := begin(n.raft.Run)
 	work := begin(n.workLoops()...)
+	verifying := begin(n.verifyLoop)
 	var err error
 	select {
 	case <-ctx.Done():
-		farewell, cancel := context.WithTimeout(context.WithoutCancel(ctx), handOverTime)
-		if err := n.handOver(farewell); err != nil && !errors.Is(err, ErrMember) {
-			n.log.Warn("cannot transfer leadership", "error", err)
-		}
-		cancel()
+		n.handOverBeforeStop(ctx)
+	case <-verifying.done:
+		n.handOverBeforeStop(ctx)
 	case <-n.removed:
 		err = n.removal
 	case <-n.Takeover.Reopen():
@@ -181,13 +181,26 @@ func (n *Node) Run(ctx context.Context) error {
 	// What proposes goes before the log, so that it still gets its answers; the port
 	// goes last, so that the log can say good-bye.
 	work.end()
-	err = errors.Join(err, log.end(), n.closeAudit())
+	err = errors.Join(err, log.end())
+	if errors.Is(verifying.end(), ErrDamaged) {
+		n.logUnverifiedChanges()
+		err = errors.Join(ErrDamaged, err)
+	}
+	err = errors.Join(err, n.closeAudit())
 	if n.pool != nil {
 		n.pool.Close()
 		n.mesh.Close()
 	}
 	port.end()
 	return err
+}
+
+func (n *Node) handOverBeforeStop(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), handOverTime)
+	defer cancel()
+	if err := n.handOver(ctx); err != nil && !errors.Is(err, ErrMember) {
+		n.log.Warn("cannot transfer leadership", "error", err)
+	}
 }
 
 // portLoops are what a node needs to hear others.

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"sync"
@@ -11,20 +13,22 @@ import (
 	"github.com/doorward/doorward/cluster/lineage"
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/raft"
 )
 
 // replica joins the log to the state machine, and the state machine to the feed.
 type replica struct {
-	machine *fsm.Machine
-	raft    *raft.Node
-	feed    *feed.Feed
-	log     *slog.Logger
-	secrets *secrets                     // of the node
-	keys    *atomic.Pointer[keys]        // of the node
-	latest  atomic.Pointer[fsm.Snapshot] // of the machine as View shows it
-	skipped atomic.Uint64                // fsm.Machine.Skipped, set after the feed has the entry
-	past    *lineage.History
+	machine  *fsm.Machine
+	raft     *raft.Node
+	feed     *feed.Feed
+	log      *slog.Logger
+	secrets  *secrets                     // of the node
+	keys     *atomic.Pointer[keys]        // of the node
+	latest   atomic.Pointer[fsm.Snapshot] // of the machine as View shows it
+	skipped  atomic.Uint64                // fsm.Machine.Skipped, set after the feed has the entry
+	past     *lineage.History
+	verifier *verifier
 	recorder
 	changes.Writer
 }
@@ -83,12 +87,16 @@ func (r *replica) Snapshot() (_ raft.Snapshot, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return snapshot{r.machine.Snapshot(), r.audit, r.History}, nil
+	return snapshot{Snapshot: r.machine.Snapshot(), audit: r.audit, changes: r.History, onDamage: r.verifier.schedule}, nil
 }
 
 // Restore replaces the state, and begins a new era of the feed.
 func (r *replica) Restore(in io.Reader) (uint64, error) {
-	if err := r.machine.Restore(in, SideBySide); err != nil {
+	err := r.machine.Restore(in, SideBySide)
+	if errors.Is(err, wire.ErrCorrupt) {
+		return 0, fmt.Errorf("%w: %w", raft.ErrCorrupt, err)
+	}
+	if err != nil {
 		return 0, err
 	}
 	r.secrets.doubts.Add(1)
@@ -115,11 +123,12 @@ func SideBySide(tasks ...func()) {
 // shortened behind it.
 type snapshot struct {
 	*fsm.Snapshot
-	audit   AuditLog     // nil: none
-	changes *changes.Log // nil: none
+	audit    AuditLog     // nil: none
+	changes  *changes.Log // nil: none
+	onDamage func()       // if set, is called when the state fails its verification
 }
 
-// WriteTo writes the snapshot; the term is in the log's description of it.
+// WriteTo writes the snapshot; the term is in the log's description of it. If it fails, the snapshot is discarded.
 func (s snapshot) WriteTo(w io.Writer) (int64, error) {
 	if s.audit != nil {
 		if err := s.audit.Sync(); err != nil {
@@ -132,8 +141,16 @@ func (s snapshot) WriteTo(w io.Writer) (int64, error) {
 		}
 	}
 	counted := &counter{w: w}
-	err := s.Write(counted, 0)
-	return counted.n, err
+	if err := s.Write(counted, 0); err != nil {
+		return counted.n, err
+	}
+	if s.IsIntact() { // after the write, so that it covers damage during the write
+		return counted.n, nil
+	}
+	if s.onDamage != nil {
+		s.onDamage()
+	}
+	return counted.n, ErrDamaged
 }
 
 func (s snapshot) Release() {}

@@ -18,6 +18,7 @@ type selfCheck struct {
 	sidecars     *feedServer
 	certificates *certificates
 	secrets      secrets
+	verifier     verifier
 	trouble      atomic.Pointer[string]   // how the state of this node differs from that of the others
 	late         atomic.Pointer[lateness] // what it has not followed
 	ahead        atomic.Int64             // nanoseconds by which the clock of this node is wrong
@@ -65,6 +66,9 @@ func (n *selfCheck) Ailment() health.Finding {
 	}
 	if wrong := n.describeClockSkew(); wrong != "" {
 		return health.NodeClockWrong.New("%s", wrong)
+	}
+	if n.verifier.isFailing.Load() { // last, because it can persist, and would hide the others
+		return health.StateDamaged.New("the state of this node has not matched its checksums since its start, so backups fail and its Raft log grows")
 	}
 	return health.Finding{}
 }

@@ -131,6 +131,7 @@ func (n *selfCheck) upToDate(ctx context.Context) bool {
 			n.look()
 		}
 		n.secrets.read.Store(true)
+		n.verifier.schedule()
 	}
 	return err == nil
 }

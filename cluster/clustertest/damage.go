@@ -1,13 +1,15 @@
 package clustertest
 
-// This file has the accidents that can happen to a node's disk and files.
+// This file has the accidents that can happen to a node's disk, files and memory.
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
+	"testing/synctest"
 	"time"
 
 	"github.com/doorward/doorward/cluster"
@@ -125,6 +127,37 @@ func (n *Node) FailSnapshots() (release func()) {
 		return nil
 	})
 	return func() { n.FailDisk(nil) }
+}
+
+// DamageUser flips a bit of a user's record in the node's memory. A second call flips it back.
+func (n *Node) DamageUser(name string) {
+	n.world.t.Helper()
+	synctest.Wait() // until nothing reads the record
+	u, ok := n.View().User(iam.FirstAccount, name)
+	if !ok {
+		n.world.t.Fatalf("%s has no user %s", n.host, name)
+	}
+	u.Created ^= 1
+}
+
+// DisableUser disables a user on condition that its record is as in this node's memory, as the API does.
+func (n *Node) DisableUser(name string) {
+	n.world.t.Helper()
+	sum, _ := n.View().RecordSum(iam.TableUsers, iam.FirstAccount, name)
+	r, err := n.Do(n.world.t.Context(), iam.Guarded{
+		Command: iam.UpdateUser{User: iam.Ref{Account: iam.FirstAccount, Kind: iam.KindUser, Name: name}, Status: iam.Inactive},
+		Seen:    []iam.Seen{{Table: iam.TableUsers, Account: iam.FirstAccount, Name: name, Sum: sum}},
+	})
+	n.must(errors.Join(err, refusal(r)))
+}
+
+// AwaitExit waits until a node has stopped because it is damaged.
+func (n *Node) AwaitExit(limit time.Duration) {
+	n.world.t.Helper()
+	n.world.Await(n.host+" exits", limit, func() bool { return !n.running() })
+	if !errors.Is(n.err, cluster.ErrDamaged) {
+		n.world.t.Fatalf("%s has stopped with %v", n.host, n.err)
+	}
 }
 
 // files returns the paths in the data directory that match a pattern.

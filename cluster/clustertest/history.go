@@ -275,6 +275,9 @@ func (w *World) repair() {
 		n.FillDisk(plentyOfRoom)
 		n.SetClock(0)
 		if !n.running() {
+			if errors.Is(n.err, cluster.ErrDamaged) { // the restart would hide it
+				w.t.Errorf("%s: %v", n.host, n.err)
+			}
 			n.Restart()
 		}
 	}

@@ -474,6 +474,9 @@ func (w *World) end() {
 	for _, n := range w.nodes {
 		<-n.done
 		n.Node.Close()
+		if !n.View().IsIntact() || errors.Is(n.err, cluster.ErrDamaged) {
+			w.t.Errorf("the state of %s fails its verification", n.host)
+		}
 	}
 	time.Sleep(probeTime)
 	synctest.Wait()

@@ -243,7 +243,7 @@ func (h *History) Warnings() map[string]string {
 		}
 	}
 	if lost := h.Lost(); lost.Has > 0 {
-		all[LostChangesTopic] = fmt.Sprintf("changes are lost: on %s the store was at index %d, and an S3 host or node had seen other changes up to %d; node disks were rolled back to an older state",
+		all[LostChangesTopic] = fmt.Sprintf("changes are lost: on %s the store was at index %d, and an S3 host or node had seen other changes up to %d; node disks were rolled back to an older state, or a node has restarted because the state in its memory was damaged",
 			lost.At.UTC().Format(time.DateTime+" UTC"), lost.Store, lost.Has)
 	}
 	return all

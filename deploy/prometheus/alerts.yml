@@ -46,7 +46,7 @@ groups:
       - alert: DoorwardChangesLost
         expr: max(doorward_node_lost_changes) > 0
         annotations:
-          summary: "The store was rolled back to an older state and lost {{ $value }} changes that sidecars had seen. Revoked permissions may be in effect again. See `doorward cluster status`."
+          summary: "The store has lost {{ $value }} changes that sidecars had seen, through rolled-back disks or damaged memory. Revoked permissions may be in effect again. See `doorward cluster status`."
       - alert: DoorwardDiskFull
         expr: doorward_node_disk_full == 1
         annotations:

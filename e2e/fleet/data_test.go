@@ -1,6 +1,8 @@
 package fleet
 
 import (
+	"bytes"
+	"fmt"
 	"iter"
 	"path/filepath"
 	"reflect"
@@ -55,6 +57,9 @@ func (s *filled) checkNodeRetains(node int, before *state.View) {
 		return err == nil && after.View.Index() >= before.Index()
 	})
 	checkRecordsRetained(s.t, before, after.View)
+	wait.Until(s.t, "the node has verified its state", func() bool {
+		return bytes.Contains(s.readFile(fmt.Sprintf("node%d.log", node)), []byte("the state matches its checksums"))
+	})
 }
 
 func checkRecordsRetained(t *testing.T, before, after *state.View) {

@@ -163,3 +163,14 @@ func heap() uint64 {
 	runtime.ReadMemStats(&m)
 	return m.HeapAlloc
 }
+
+func BenchmarkIsIntact(b *testing.B) {
+	eachSize(b, func(b *testing.B, n int) {
+		v := populated(n)
+		for b.Loop() {
+			if !v.IsIntact() {
+				b.Fatal("the view is not intact")
+			}
+		}
+	})
+}

@@ -34,7 +34,7 @@ var (
 		Code: "changes_lost", Component: Cluster, Severity: Warning, Alert: "DoorwardChangesLost",
 		Title:   "Changes are lost",
 		Summary: "Revoked permissions may be in effect again.",
-		Remedy:  "Repeat the lost changes, which a forwarded audit log lists. The warning ends after seven days.",
+		Remedy:  "Repeat the lost changes, which a forwarded audit log lists. A node with damaged memory has also logged them before it exited. The warning ends after seven days.",
 	})
 	RestoreDrill = declare(Condition{
 		Code: "restore_drill", Component: Cluster, Severity: Outage,

@@ -25,9 +25,16 @@ var (
 	NodeDiverged = declare(Condition{
 		Code: "node_diverged", Component: Node, Severity: Warning, Readiness: Stops, QuotesError: true, Alert: "DoorwardNodeUnfit",
 		Title:   "The state of a node differs from the others",
-		Summary: "It serves no calls. This is a defect: please report it.",
-		Remedy:  "Remove the node, move its data directory away, and let it join again.",
-		Command: "doorward cluster remove {arg}",
+		Summary: "It serves no calls until a majority has its state. The other nodes may be the damaged ones. This is a defect: please report it.",
+		Remedy:  "Save a backup at each other node, and restart those at which that fails, one at a time. If all pass and the condition remains, remove this node, move its data directory away, and let it join again.",
+		Command: "doorward backup save --help",
+	})
+	StateDamaged = declare(Condition{
+		Code: "state_damaged", Component: Node, Severity: Outage, Readiness: Degrades, Alert: "DoorwardNodeUnfit",
+		Title:   "The state of a node does not match its checksums",
+		Summary: "Backups fail at this node. It saves no snapshots, so its Raft log grows. A restart can lose its newest changes.",
+		Remedy:  "Save the list of the newest changes, and restart the node. If the condition returns, this is a defect: please report it, and keep the data directory.",
+		Command: "doorward history --lines 1000",
 	})
 	EncryptionKeyMissing = declare(Condition{
 		Code: "encryption_key_missing", Component: Node, Severity: Warning, Readiness: Stops, QuotesError: true, Alert: "DoorwardNodeUnfit",

@@ -3,6 +3,7 @@
 package healthtest
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -14,7 +15,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/cluster"
-	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/cluster/clustertest"
+	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/health"
 	"github.com/doorward/doorward/internal/seal"
 )
@@ -67,13 +70,15 @@ var nodeRows = []row{{
 	want:    conditions{health.NodeCutOff, health.VoterUnhealthy},
 	unready: []string{"node2"},
 }, {
-	name: "a bit flips in the memory of a node", nodes: 3,
+	name: "a node rejects a change because of a transient fault in its memory", nodes: 3,
 	cause: func(s *site) func() {
 		former := s.Node(2).ID()
-		time.Sleep(time.Second) // until the node has the user
-		user, _ := s.Node(2).View().User(iam.FirstAccount, "ann")
-		user.Created++
-		s.must(s.callIAM(s.api(0), "TagUser", "UserName", "ann", "Tags.member.1.Key", "a", "Tags.member.1.Value", "b"))
+		s.Node(2).MustCreate("bob")
+		s.Node(2).DamageUser("bob")
+		time.Sleep(100 * time.Millisecond) // until the leader has the user
+		s.Node(0).DisableUser("bob")
+		s.Node(2).MustCreate("later")
+		s.Node(2).DamageUser("bob")
 		return func() {
 			s.stop(2)
 			s.remove(former)
@@ -83,6 +88,24 @@ var nodeRows = []row{{
 	harm:    changeAt(2),
 	want:    conditions{health.NodeDiverged, health.VoterUnhealthy},
 	unready: []string{"node2"},
+}, {
+	name: "the state of the only node fails its first verification", tune: clustertest.ShortLogs,
+	cause: func(s *site) func() {
+		s.Node(0).AwaitSnapshot()
+		s.stop(0)
+		openRecords(s.Node(0).Config())
+		s.Node(0).Restart()
+		s.Node(0).DamageUser("ann")
+		s.serve(0)
+		return func() { s.restart(0) }
+	},
+	harm: func(s *site) error {
+		var backup bytes.Buffer
+		s.must(s.Node(0).WriteSnapshot(s.t.Context(), &backup, true))
+		_, err := wire.VerifySnapshot(&backup, state.InTurn)
+		return err
+	},
+	want: conditions{health.StateDamaged},
 }, {
 	name: "a node restarts without the previous encryption key", nodes: 3,
 	cause: func(s *site) func() {
