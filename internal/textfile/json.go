@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -82,10 +83,7 @@ func misfitted(cause error, at func(offset int) Position) error {
 	if !known {
 		want = "a number"
 	}
-	field := err.Field
-	if field == "" {
-		field = "the document"
-	}
+	field := cmp.Or(FieldPath(err), "the document")
 	got, _, _ := strings.Cut(err.Value, " ")                        // the rest is the value
 	if want == "a number" && (got == "number" || got == "string") { // YAML takes 0100 for a text
 		return fmt.Errorf("line %d: %s has to be a whole number in the valid range, written in digits only, without quotation marks or leading zeros", at(int(err.Offset)).Line, field)
@@ -93,12 +91,27 @@ func misfitted(cause error, at func(offset int) Position) error {
 	return fmt.Errorf("line %d: %s has to be %s; it is of type %s", at(int(err.Offset)).Line, field, want, got)
 }
 
+// FieldPath returns the names that lead to a value of the wrong type. It omits the list indexes, which only Go 1.27 and later report.
+func FieldPath(err *json.UnmarshalTypeError) string {
+	isIndex := func(name string) bool { return strings.Trim(name, "0123456789") == "" }
+	return strings.Join(slices.DeleteFunc(strings.Split(err.Field, "."), isIndex), ".")
+}
+
+// explain returns the position and the cause of a syntax error. Go 1.26 reports the first wrong byte, and Go 1.27 the last byte of
+// its character or escape sequence.
 func explain(text []byte, err *json.SyntaxError) error {
 	at := int(err.Offset) - 1
 	if cutOff := strings.Contains(err.Error(), "unexpected end"); cutOff {
 		return cutOffAt(text)
 	}
 	at = min(max(at, 0), len(text)-1)
+	if strings.Contains(err.Error(), "escape") {
+		at = bytes.LastIndexByte(text[:at], '\\') + 1
+		return &SyntaxError{PositionOf(text, at), `a backslash in a string has to be written twice: \\`}
+	}
+	for at > 0 && !utf8.RuneStart(text[at]) {
+		at--
+	}
 	if comma := lastByte(text, at); text[at] == '}' || text[at] == ']' {
 		if comma >= 0 && text[comma] == ',' {
 			return &SyntaxError{PositionOf(text, comma), "there is a comma after the last item: remove it"}
@@ -116,9 +129,7 @@ func cause(text []byte, at int, state string) string {
 	rest := text[at:]
 	r, _ := utf8.DecodeRune(rest)
 	switch {
-	case strings.Contains(state, "in string escape") || strings.Contains(state, `in \u`):
-		return `a backslash in a string has to be written twice: \\`
-	case strings.Contains(state, "in string literal"):
+	case strings.Contains(state, "in string"):
 		return "a string continues past the end of its line, or contains a tab: is its closing quotation mark missing?"
 	case bytes.HasPrefix(rest, []byte("```")):
 		return "there is a code fence (```): remove its lines"

@@ -74,6 +74,8 @@ func TestWhatIsWrongWithJSONIsNamed(t *testing.T) {
 		"no comma between elements":      {"[1 2]", "line 1, column 4: a comma is missing"},
 		"no colon":                       {"{\"a\" 1}", "line 1, column 6: a colon is missing"},
 		"a path of Windows":              {`{"a": "C:\data"}`, `line 1, column 11: a backslash in a string has to be written twice`},
+		"a path that looks like Unicode": {"[\"C:\\u\",\n]", "line 1, column 6: a backslash in a string has to be written twice"},
+		"an emoji":                       {"[😀]", "line 1, column 2: '😀' is not allowed here"},
 		"a text over two lines":          {"{\"a\": \"b\nc\"}", "line 1, column 9: a string continues past the end of its line"},
 		"cut off in an object":           {"{\"a\": [1, 2]\n", "line 1, column 13: it ends before the { of line 1, column 1 is closed"},
 		"cut off in a text":              {"{\"a\": \"bc", "it ends within the string that begins at line 1, column 7"},
