@@ -52,8 +52,8 @@ type Transport struct {
 	problem     atomic.Value             // string: the result of the last check
 	responded   sync.Map                 // by host: the time.Time of its latest response to a call
 
-	turns    chan struct{} // has one element for each STS call that holds a turn
-	liveness sync.Map      // by the hosts of its nodes: a running *livenessCheck
+	turns    turnQueues
+	liveness sync.Map // by the hosts of its nodes: a running *livenessCheck
 
 	rechecking sync.Mutex    // one check at a time is started by failed requests
 	rechecks   atomic.Uint64 // how many have begun
@@ -73,7 +73,7 @@ type Config struct {
 
 // New returns a transport to the store. It starts nothing.
 func New(config Config) *Transport {
-	n := &Transport{followedAPI: config.Followed, log: config.Logger, turns: make(chan struct{}, maxTurns)}
+	n := &Transport{followedAPI: config.Followed, log: config.Logger, turns: newTurnQueues()}
 	settings := cmp.Or(config.Settings, SettingNames{Store: "store", Authorities: "store_authorities"})
 	for _, address := range config.URLs {
 		n.configured = append(n.configured, endpoint{address, config.Transport, settings})
@@ -216,7 +216,7 @@ func (n *Transport) sendToFirst(r *http.Request, actions []string) (*http.Respon
 		r = r.WithContext(call)
 	}
 	if slices.ContainsFunc(actions, isSTSAction) {
-		release, err := n.awaitTurn(r.Context()) // a silent store also ends this wait
+		release, err := n.turns.queueFor(actions).awaitTurn(r.Context()) // a silent store also ends this wait
 		if err != nil {
 			return nil, endpoint{}, err
 		}

@@ -122,8 +122,8 @@ func TestSlowSTSCallsLoseTheirTurnsAndDelayNoOtherCall(t *testing.T) {
 		if got := node.checks.Load(); got > 100 {
 			t.Errorf("%d liveness checks", got)
 		}
-		if len(n.turns) > 0 {
-			t.Errorf("%d turns were not released", len(n.turns))
+		if len(n.turns.other) > 0 {
+			t.Errorf("%d turns were not released", len(n.turns.other))
 		}
 	})
 }
@@ -153,8 +153,29 @@ func TestAWithheldBodyOrAClientThatHasLeftHoldsNoTurn(t *testing.T) {
 		await := startCalls(leaving, n, "AssumeRole", 2*maxTurns)
 		leave()
 		await()
-		if len(n.turns) > 0 {
-			t.Errorf("%d turns are held", len(n.turns))
+		if len(n.turns.other) > 0 {
+			t.Errorf("%d turns are held", len(n.turns.other))
 		}
 	})
+}
+
+func TestOneKindOfSTSCallDelaysNoOtherKind(t *testing.T) {
+	const ldap, webIdentity = "AssumeRoleWithLDAPIdentity", "AssumeRoleWithWebIdentity"
+	for hung, others := range map[string][]string{
+		ldap:                        {webIdentity, "AssumeRole", "GetCallerIdentity"},
+		webIdentity:                 {ldap, "AssumeRole"},
+		"AssumeRole":                {ldap, webIdentity},
+		"AssumeRole&Action=" + ldap: {webIdentity, "AssumeRole"},
+	} {
+		node := &countingNode{callTime: time.Minute}
+		node.run(t, func(t *testing.T, n *Transport) {
+			defer startCalls(t.Context(), n, hung, 2*maxTurns)()
+			for i, other := range others {
+				defer startCalls(t.Context(), n, other, 1)()
+				if got, want := int(node.calls.Load()), maxTurns+i+1; got != want {
+					t.Errorf("%s beside a burst of %s: the node has %d calls, want %d", other, hung, got, want)
+				}
+			}
+		})
+	}
 }
