@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -155,6 +156,37 @@ var mappingRules = []struct {
 	name string
 	test func(m *mapped)
 }{
+	{"a sign-in that would only move the last sign-in by under a second leaves the user's record alone", func(m *mapped) {
+		m.trustClients("sso", `"console","app"`)
+		for _, client := range []string{"console", "app"} {
+			token := m.token(groupsClaim("readers") + `,"aud":"` + client + `"`)
+			m.must(m.present("sso", token))
+			first := m.ann()
+			m.pass(900 * time.Millisecond)
+			m.wantReads(true, m.must(m.present("sso", token)).credential())
+			if now := m.ann(); !reflect.DeepEqual(now, first) {
+				m.t.Errorf("%s: the record has changed from %+v to %+v", client, first, now)
+			}
+			m.pass(100 * time.Millisecond)
+			m.must(m.present("sso", token))
+			if last := m.ann().SignedIn; last != iam.At(m.now()) {
+				m.t.Errorf("%s: after a second, the last sign-in is at %d, want %d", client, last, iam.At(m.now()))
+			}
+		}
+	}},
+	{"a sign-in with other claims or a newer token counts at once", func(m *mapped) {
+		m.pass(m.now().Truncate(time.Second).Add(1500 * time.Millisecond).Sub(m.now())) // tokens have whole seconds
+		readers := m.token(groupsClaim("readers"))
+		session := m.must(m.present("sso", readers)).credential()
+		for _, wait := range []time.Duration{100 * time.Millisecond, 500 * time.Millisecond} {
+			m.pass(wait)
+			m.must(m.present("sso", m.p.tokenOf(m.tenant, "ann", groupsClaim("readers", "blocked"))))
+			m.wantReads(false, session)
+			if last := m.ann().SignedIn; last != iam.At(m.now()) {
+				m.t.Errorf("the last sign-in is at %d, want %d", last, iam.At(m.now()))
+			}
+		}
+	}},
 	{"allows add up and a Deny wins, with any session policy or client", func(m *mapped) {
 		m.trustClients("sso", `"console","app"`)
 		for _, groups := range [][]string{{"readers", "others"}, {"readers", "others", "blocked"}} {
