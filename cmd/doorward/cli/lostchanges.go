@@ -67,11 +67,12 @@ func (read auditReader) next(after uint64) (sequence uint64, hash string, err er
 	return r.Sequence, entries[0].Hash, err
 }
 
-// visit calls f for each record after a sequence number.
+// visit calls f for each record after a sequence number. It ends with the first short page, because a busy store has no empty one.
 func (read auditReader) visit(after uint64, f func(audit.Record)) error {
+	const pageSize = 1000
 	for {
-		entries, err := read(after, 1000)
-		if err != nil || len(entries) == 0 {
+		entries, err := read(after, pageSize)
+		if err != nil {
 			return err
 		}
 		for _, e := range entries {
@@ -81,6 +82,9 @@ func (read auditReader) visit(after uint64, f func(audit.Record)) error {
 			}
 			after = r.Sequence
 			f(r)
+		}
+		if len(entries) < pageSize {
+			return nil
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
@@ -32,5 +33,20 @@ func TestLostChangesBeginAfterTheLastCommonRecord(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestLostChangesDoNotFollowABusyStore(t *testing.T) {
+	last, reads := uint64(2500), 0
+	store := func(after uint64, limit int) ([]audit.Entry, error) {
+		last++ // another client's call
+		reads++
+		if reads > 100 {
+			return nil, errors.New("the command follows the audit log")
+		}
+		return forkedLog("store", 1, 10, last)(after, limit)
+	}
+	if lost, err := findLostChanges(forkedLog("node", 1, 10, 2010), store); err != nil || len(lost) != 2000 {
+		t.Errorf("%d lost changes, %v", len(lost), err)
 	}
 }
