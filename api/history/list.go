@@ -128,7 +128,7 @@ func describe(e *iam.HistoryEntry) v1.PastChange {
 	}
 	var r audit.Record
 	if len(e.Call) > 0 && json.Unmarshal(e.Call, &r) == nil {
-		x.Action, x.Request, x.Caller = r.Action, r.Request, r.Caller
+		x.Action, x.Request, x.Caller = r.Action, r.Request, cmp.Or(r.Caller, e.Actor) // the record of a node's own operation has no caller
 	}
 	return x
 }
