@@ -76,6 +76,38 @@ func TestPrometheusAndDashboardWorkAsTheyAre(t *testing.T) {
 	}
 }
 
+// The panel is red whenever its query has a value, and a healthy single node has a note.
+func TestTheDashboardShowsOutagesAndWarningsButNoNotes(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("promtool"); err != nil {
+		skip(t, "this needs promtool of prometheus")
+	}
+	dashboard, err := os.ReadFile("../../deploy/grafana/doorward.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	query := regexp.MustCompile(`"title": "Active conditions".*?"expr": ("(?:[^"\\]|\\.)*")`).FindSubmatch(dashboard)
+	if query == nil {
+		t.Fatal("the dashboard has no panel for the conditions")
+	}
+	run := exec.CommandContext(t.Context(), "promtool", "test", "rules", "/dev/stdin")
+	run.Stdin = strings.NewReader(`tests:
+  - interval: 1m
+    input_series:
+      - {series: 'doorward_health_condition{code="single_voter", severity="note"}', values: "1"}
+      - {series: 'doorward_health_condition{code="disk_slow", severity="warning"}', values: "1"}
+      - {series: 'doorward_health_condition{code="no_leader", severity="outage"}', values: "1"}
+    promql_expr_test:
+      - expr: ` + string(query[1]) + `
+        exp_samples:
+          - {labels: '{code="disk_slow", severity="warning"}', value: 1}
+          - {labels: '{code="no_leader", severity="outage"}', value: 1}
+`)
+	if output, err := run.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, output)
+	}
+}
+
 // TestEveryAlertFiresAndNoneOnAGoodDay plays deploy/prometheus/alerts_test.yml, which says what each alert is for.
 func TestEveryAlertFiresAndNoneOnAGoodDay(t *testing.T) {
 	t.Parallel()
