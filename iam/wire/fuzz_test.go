@@ -26,6 +26,14 @@ func FuzzDecodeEntry(f *testing.F) {
 		_, body := entryParts(entry)
 		f.Add(kinds[i].number, body)
 	}
+	for _, level := range []uint16{FeatureLevel, FeatureLevel + 1, 48} {
+		entry, err := AppendEntry(nil, envelope(iam.RaiseLevel{Level: level}))
+		if err != nil {
+			f.Fatal(err)
+		}
+		_, body := entryParts(entry)
+		f.Add(binary.BigEndian.Uint16(entry[2:]), body)
+	}
 	f.Fuzz(func(t *testing.T, number uint16, body []byte) {
 		k, ok := kindOf(number)
 		if !ok || len(body) > MaxEntry/2 {
@@ -43,7 +51,11 @@ func FuzzDecodeEntry(f *testing.F) {
 			t.Skip(err)
 		}
 		again, _, err := DecodeEntry(written)
-		if err != nil || !reflect.DeepEqual(again, e) {
+		if raise, ok := e.Command.(iam.RaiseLevel); ok && raise.Level > FeatureLevel { // this build must stop at that entry
+			if unknown, ok := errors.AsType[*UnknownKindError](err); !ok || unknown.Level != raise.Level || unknown.Ignorable {
+				t.Fatalf("%+v returns %v, want an unknown kind that cannot be ignored", raise, err)
+			}
+		} else if err != nil || !reflect.DeepEqual(again, e) {
 			t.Fatalf("%+v came back as %+v, %v", e, again, err)
 		}
 		if _, _, err := DecodeEntry(body); err == nil {

@@ -14,6 +14,7 @@ func FuzzGatewayStatus(f *testing.F) {
 	for n := range len(seed) + 1 {
 		f.Add(string(seed[:n]))
 	}
+	f.Add(countsWithoutName())
 	f.Fuzz(func(t *testing.T, body string) {
 		var first, second GatewayStatus
 		items := ReadItems(body, 1)
@@ -25,10 +26,32 @@ func FuzzGatewayStatus(f *testing.F) {
 			items = ReadItems(string(written), 1)
 			_, err = items.NextGatewayStatus(&second)
 		}
-		if err != nil || first != second {
+		want := first
+		if want.Name == "" { // the counts of buckets belong to a named S3 server
+			want.Buckets, want.BucketsSince, want.BucketsUntil = 0, 0, 0
+		}
+		if err != nil || second != want {
 			t.Errorf("%+v became %+v, %v", first, second, err)
 		}
 	})
+}
+
+// countsWithoutName returns a status that has counts of buckets but no name, which no gateway sends.
+func countsWithoutName() string {
+	var w writer
+	item := w.begin()
+	for range 4 {
+		w.text("")
+	}
+	w.u32(0)
+	w.u32(0)
+	w.u64(0)
+	w.text("") // the name
+	w.u64(3)
+	w.u32(2)
+	w.u32(1)
+	w.end(item)
+	return string(w.b)
 }
 
 func TestSettingsAreSentWithoutDiskSpace(t *testing.T) {
