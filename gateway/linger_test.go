@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -71,6 +72,32 @@ func TestWhoSendsAllBeforeReadingHearsWhyNot(t *testing.T) {
 			t.Errorf("%s: %d %s, %v; want %d", row.name, response.StatusCode, text, err, row.want)
 		}
 		response.Body.Close()
+	}
+}
+
+// Without a length, the response ends with a last chunk, which net/http sends only on a connection that it still owns.
+func TestAnEarlyResponseWithoutALengthIsComplete(t *testing.T) {
+	t.Parallel()
+	g := &Gateway{drainLimiter: newDrainLimiter()}
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		x := &exchange{gateway: g, in: r, out: w, record: Record{Status: http.StatusForbidden}}
+		w.WriteHeader(x.record.Status)
+		io.WriteString(w, "denied")
+		x.linger(&upload{from: r.Body})
+	}))
+	defer s.Close()
+	conn, err := net.Dial("tcp", s.Listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	io.WriteString(conn, "PUT /bucket/k HTTP/1.1\r\nHost: s3\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\nx")
+	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text, err := io.ReadAll(response.Body); err != nil || string(text) != "denied" {
+		t.Errorf("the response is %q, %v", text, err)
 	}
 }
 

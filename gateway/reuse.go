@@ -3,6 +3,7 @@ package gateway
 import (
 	"errors"
 	"io"
+	"math"
 	"net/http"
 )
 
@@ -20,7 +21,9 @@ func (s *backendServer) roundTrip(out *http.Request) (*http.Response, error) {
 	if err != nil || response.StatusCode != statusClientClosed {
 		return response, err
 	}
-	response.Body.Close() // a transport closes the connection of an unread body
+	// A transport closes the connection of an unread body. Since Go 1.27, it does so only if the body is large.
+	response.ContentLength = math.MaxInt64
+	response.Body.Close()
 	if pool, ok := s.config.Transport.(interface{ CloseIdleConnections() }); ok && response.Body == http.NoBody {
 		pool.CloseIdleConnections()
 	}
