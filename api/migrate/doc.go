@@ -26,6 +26,9 @@ type Finding struct {
 type Result struct {
 	Document portable.Document
 	Findings []Finding
+	// IfRejected has, by the name of a policy, the finding that replaces its plan item if the store rejects it.
+	// The store's reason completes the text.
+	IfRejected map[string]Finding
 }
 
 func (r *Result) unsupported(kind, name, format string, args ...any) {

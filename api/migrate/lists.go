@@ -24,11 +24,11 @@ func addListBuckets(document string) string {
 		Version   string
 		Statement []json.RawMessage
 	}
-	statement, err := json.Marshal(map[string]any{"Effect": "Allow", "Action": []string{listBucketsAction}, "Resource": []string{"*"}})
+	lists, err := json.Marshal(statement{Effect: "Allow", Action: oneOrMany{listBucketsAction}, Resource: oneOrMany{"*"}})
 	if err != nil || json.Unmarshal([]byte(document), &in) != nil || strings.Contains(document, listBucketsAction) {
 		return document
 	}
-	in.Statement = append(in.Statement, statement)
+	in.Statement = append(in.Statement, lists)
 	out, err := json.Marshal(in)
 	if err != nil {
 		return document

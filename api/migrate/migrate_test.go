@@ -142,9 +142,6 @@ func FuzzMinIOPolicy(f *testing.F) {
 		if err != nil || out == "" {
 			return
 		}
-		if strings.Contains(out, createServiceAccount) { // not an action of MinIO
-			return
-		}
 		if again, _, err := minioPolicy([]byte(out)); err != nil || again != out {
 			t.Errorf("%s\nconverted again is\n%s, %v", out, again, err)
 		}

@@ -2,9 +2,11 @@ package migrate
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -48,6 +50,18 @@ func minioPolicy(src []byte) (document string, notes []string, err error) {
 	return convertMinIOPolicy(src, policy.Identity)
 }
 
+// convertWhole is [convertMinIOPolicy] with the statement that a service account gains. An empty result is an error.
+func convertWhole(src []byte, kind policy.Kind) (document string, notes []string, err error) {
+	document, notes, err = convertMinIOPolicy(src, kind)
+	if document == "" {
+		return "", notes, cmp.Or(err, errNothing)
+	}
+	if kind == policy.Session {
+		document = addListBuckets(document)
+	}
+	return document, notes, nil
+}
+
 // convertMinIOPolicy is [minioPolicy] for a policy of any kind. A service account's own policy is of the kind Session.
 func convertMinIOPolicy(src []byte, kind policy.Kind) (document string, notes []string, err error) {
 	var in struct {
@@ -62,7 +76,9 @@ func convertMinIOPolicy(src []byte, kind policy.Kind) (document string, notes []
 	}
 	var kept []statement
 	dropped, added := map[string]bool{}, map[string]bool{}
-	for n, st := range in.Statement {
+	for n := 0; n < len(in.Statement); n++ {
+		st := in.Statement[n]
+		st.restoreStars()
 		if len(st.Condition) > 0 && string(bytes.TrimSpace(st.Condition)) == "{}" {
 			st.Condition = nil
 		}
@@ -75,13 +91,17 @@ func convertMinIOPolicy(src []byte, kind policy.Kind) (document string, notes []
 				notes = append(notes, fmt.Sprintf("statement %d now denies %s, which also forbids links", n+1, createServiceAccount))
 			}
 		}
-		if !st.onlyS3(dropped) {
+		if !st.isConvertedDeny() && !st.onlyS3(dropped) {
 			continue
 		}
 		if err := ownWords(st); err != nil {
 			return "", nil, fmt.Errorf("statement %d: %w", n+1, err)
 		}
-		kept = append(kept, st.withMinIOScope(kind, added)...)
+		scoped := st.withMinIOScope(kind, added)
+		kept = append(kept, scoped...)
+		if len(scoped) > 1 && n+1 < len(in.Statement) && reflect.DeepEqual(scoped[1], in.Statement[n+1]) {
+			n++ // an earlier conversion has added the next statement
+		}
 	}
 	if len(added) > 0 {
 		notes = append(notes, "it also names "+strings.Join(sorted(added), ", ")+", which MinIO includes implicitly")
@@ -112,10 +132,22 @@ func convertMinIOPolicy(src []byte, kind policy.Kind) (document string, notes []
 	if err != nil {
 		return "", nil, err
 	}
-	if _, err := policy.Parse(out, policy.Identity); err != nil {
+	document = policy.Escape(string(out))
+	if _, err := policy.Parse([]byte(document), policy.Identity); err != nil {
 		return "", nil, err
 	}
-	return string(out), notes, nil
+	return document, notes, nil
+}
+
+// restoreStars rewrites "**", which is how MinIO exports the resource "*".
+func (st *statement) restoreStars() {
+	for _, resources := range []oneOrMany{st.Resource, st.NotResource} {
+		for i, resource := range resources {
+			if resource == "**" {
+				resources[i] = "*"
+			}
+		}
+	}
 }
 
 // administrates reports whether a policy lets its holders administer MinIO's identities.
@@ -136,6 +168,11 @@ func (st *statement) deniesServiceAccounts() bool {
 	return st.Effect == "Deny" && slices.ContainsFunc(st.Action, func(pattern string) bool {
 		return strings.HasPrefix(pattern, "admin:") && matchesAction(oneOrMany{pattern}, "admin:CreateServiceAccount")
 	})
+}
+
+// isConvertedDeny reports whether a statement is the one that a conversion makes of a Deny on admin:CreateServiceAccount.
+func (st *statement) isConvertedDeny() bool {
+	return st.Effect == "Deny" && slices.Equal(st.Action, oneOrMany{createServiceAccount}) && slices.Equal(st.Resource, oneOrMany{"*"})
 }
 
 // Tidy returns a policy that MinIO or RustFS takes in a form that is valid here, and means the same: they also take an empty ID

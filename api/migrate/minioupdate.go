@@ -61,12 +61,9 @@ func convertUpdate(text string, kind policy.Kind) string {
 	if d, err := policy.Parse(src, policy.Identity); err == nil {
 		src = policy.Print(d) // Doorward also accepts a Statement that is not a list
 	}
-	document, _, err := convertMinIOPolicy(src, kind)
-	if err != nil || document == "" {
+	document, _, err := convertWhole(src, kind)
+	if err != nil {
 		return ""
-	}
-	if kind == policy.Session {
-		return addListBuckets(document)
 	}
 	return document
 }
