@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/doorward/doorward/api/migrate"
+	"github.com/doorward/doorward/authz/policy"
 )
 
 const (
@@ -17,6 +19,8 @@ const (
 	deniesNewAccounts = `{"Effect":"Deny","Action":["admin:CreateServiceAccount"]}`
 	limitsNewAccounts = `{"Effect":"Deny","Action":["admin:CreateServiceAccount"],"Condition":{"NumericGreaterThan":{"svc:DurationSeconds":"60"}}}`
 )
+
+const builtinReadWrite = "arn:aws:iam::" + string(account) + ":policy/readwrite"
 
 var (
 	importedAnn = credentials{id: "ann", secret: "Ann-secret-1"}
@@ -90,7 +94,7 @@ func TestDetachingABuiltinNameDetachesTheImportedPolicy(t *testing.T) {
 	} {
 		w := newWorld(t)
 		w.importMinIO(policies, "readwrite", "null")
-		w.admins(w.root, "POST", "idp/builtin/policy/attach", object{"user": "ann", "policies": []string{"readwrite"}})
+		w.must(w.root, "AttachUserPolicy", "UserName", "ann", "PolicyArn", builtinReadWrite)
 		w.wantBackupAccess(name+", with the built-in policy too", importedAnn, "list upload purge log")
 		w.wantBackupAccess(name, importedBob, "list upload purge")
 		holders := w.admins(w.root, "GET", "idp/builtin/policy-entities?policy=readwrite", nil)["policyMappings"]
@@ -122,7 +126,7 @@ func TestSettingPoliciesKeepsTheImportedName(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.importMinIO(map[string]string{"readwrite": minioDocument(allowsBackups)}, "readwrite", "null")
-	w.admins(w.root, "POST", "idp/builtin/policy/attach", object{"user": "ann", "policies": []string{"readwrite"}})
+	w.must(w.root, "AttachUserPolicy", "UserName", "ann", "PolicyArn", builtinReadWrite)
 	w.admins(w.root, "PUT", "set-user-or-group-policy?userOrGroup=ann&policyName=minio-readwrite", nil)
 	w.wantBackupAccess("set", importedAnn, "list upload purge")
 	if has := w.admins(w.root, "GET", "user-info?accessKey=ann", nil)["policyName"]; has != "minio-readwrite" {
@@ -228,4 +232,110 @@ func TestAnImportedDenyForbidsServiceAccounts(t *testing.T) {
 
 	w.admins(importedAnn, "POST", "update-service-account?accessKey=APPKEY", `{"newStatus":"off","newPolicy":`+minioDocument(allowsBackups, deniesNewAccounts)+`}`)
 	w.wantBackupAccess("disabled together with its unchanged policy", importedApp, "")
+}
+
+func (w *world) attachWithMC(by credentials, kind, name string, policies ...string) answer {
+	return w.admin(by, "POST", "idp/builtin/policy/attach", object{kind: name, "policies": policies})
+}
+
+func (w *world) setWithMC(by credentials, kind, name string, policies ...string) answer {
+	return w.admin(by, "PUT", fmt.Sprintf("set-user-or-group-policy?userOrGroup=%s&isGroup=%t&policyName=%s", name, kind == "group", strings.Join(policies, ",")), nil)
+}
+
+func TestAttachingARestrictedBuiltinNameChangesNothing(t *testing.T) {
+	t.Parallel()
+	for _, attached := range []string{"readwrite", "backups"} { // the import also stores a policy without holders
+		w := newWorld(t)
+		w.importMinIO(map[string]string{"readwrite": minioDocument(allowsBackups), "backups": minioDocument(allowsBackups), "logs": minioDocument(allowsLogs)}, attached, "null")
+		before := w.store.View().Sum()
+		for kind, holder := range map[string]string{"user": "ann", "group": "staff"} {
+			for _, a := range []answer{w.attachWithMC(w.root, kind, holder, "logs", "readwrite"), w.setWithMC(w.root, kind, holder, "logs", "readwrite")} {
+				if a.status != 400 || !strings.Contains(a.message, "minio-readwrite") || !strings.Contains(a.message, "`doorward policy attach readwrite --"+kind+" "+holder+"`") {
+					t.Errorf("%s: %d %s", holder, a.status, a.body)
+				}
+			}
+		}
+		if a := w.attachWithMC(importedBob, "user", "bob", "readwrite"); a.status != 403 || strings.Contains(a.body, "minio-readwrite") {
+			t.Errorf("without the permission: %d %s", a.status, a.body)
+		}
+		if w.store.View().Sum() != before {
+			t.Error("the store has changed")
+		}
+		w.wantBackupAccess("rejected", importedAnn, "list upload purge")
+		w.wantBackupAccess("rejected", importedBob, "list upload purge")
+		w.want(w.attachWithMC(w.root, "user", "ann", "writeonly"), 200, "")
+		w.wantBackupAccess("another built-in policy", importedAnn, "list upload purge log")
+	}
+}
+
+func TestAHolderOfARestrictedBuiltinNameKeepsItOnlyAsGranted(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.importMinIO(map[string]string{"readwrite": minioDocument(allowsBackups), "logs": minioDocument(allowsLogs)}, "", "null")
+	w.must(w.root, "AttachUserPolicy", "UserName", "ann", "PolicyArn", builtinReadWrite)
+	w.want(w.setWithMC(w.root, "user", "ann", "readwrite", "logs"), 200, "") // Terraform resends all names
+	w.want(w.setWithMC(w.root, "user", "ann", "readwrite"), 200, "")
+	w.wantBackupAccess("resent", importedAnn, "list upload purge log")
+
+	w.must(w.root, "AttachUserPolicy", "UserName", "bob", "PolicyArn", builtinReadWrite, "Expires", w.now().Add(time.Hour).UTC().Format(time.RFC3339))
+	w.want(w.attachWithMC(w.root, "user", "bob", "readwrite"), 400, "XMinioAdminPolicyChangeAlreadyApplied")
+	w.pass(2 * time.Hour)
+	w.want(w.setWithMC(w.root, "user", "bob", "readwrite"), 400, "InvalidInput")
+	w.wantBackupAccess("expired", importedBob, "")
+}
+
+func TestUnrestrictedBuiltinNamesCanBeAttached(t *testing.T) {
+	t.Parallel()
+	for _, resource := range []string{"arn:aws:s3:::*", "**"} {
+		w := newWorld(t)
+		w.importMinIO(map[string]string{"readwrite": minioDocument(`{"Effect":"Allow","Action":["s3:*"],"Resource":["` + resource + `"]}`)}, "readwrite", "null")
+		w.wantBackupAccess(resource+", imported", importedAnn, "list upload purge log")
+		carl, dora := w.user("carl"), w.user("dora")
+		w.want(w.attachWithMC(w.root, "user", "carl", "readwrite"), 200, "")
+		w.want(w.setWithMC(w.root, "user", "dora", "readwrite"), 200, "")
+		w.wantBackupAccess(resource+", attached", carl, "list upload purge log")
+		w.wantBackupAccess(resource+", set", dora, "list upload purge log")
+	}
+}
+
+func TestATenantImportsAndAttachesItsOwnReadwrite(t *testing.T) {
+	t.Parallel()
+	for _, statement := range []string{allowsBackups, `{"Effect":"Allow","Action":["s3:*"],"Resource":["**"]}`} {
+		w := newWorld(t)
+		made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
+		w.root = credentials{id: made["access_key_id"].(string), secret: made["secret_access_key"].(string)}
+		w.importMinIO(map[string]string{"readwrite": minioDocument(statement)}, "readwrite", "null")
+		w.admins(w.root, "PUT", "add-canned-policy?name=readwrite", minioDocument(allowsBackups))
+		w.want(w.attachWithMC(w.root, "user", "ann", "readwrite"), 200, "")
+	}
+}
+
+func TestAForgedImportDoesNotRedirectAnAttachment(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	creator, carl := w.user("creator", allow("iam:CreatePolicy", "*")), w.user("carl")
+	w.must(creator, "CreatePolicy", "PolicyName", "minio-readonly", "Description", migrate.FromMinIO, "PolicyDocument", minioDocument(allowsLogs))
+	w.want(w.attachWithMC(w.root, "user", "carl", "readonly"), 400, "InvalidInput")
+	w.wantBackupAccess("rejected", carl, "")
+}
+
+func TestConvertedFilesAreStoredAsSent(t *testing.T) {
+	t.Parallel()
+	allowsOthers := `{"Effect":"Allow","NotAction":["s3:DeleteObject"],"Resource":["arn:aws:s3:::*"]}`
+	for file, want := range map[string]string{
+		minioDocument(allowsBackups, deniesDeleting, deniesNewAccounts): "list upload",
+		minioDocument(allowsOthers):                                     "list upload log",
+	} {
+		w := newWorld(t)
+		w.importMinIO(map[string]string{"imported": file}, "imported", "null")
+		converted, _, err := migrate.ConvertMinIO([]byte(file), policy.Identity)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range []string{"imported", "new"} {
+			w.admins(w.root, "PUT", "add-canned-policy?name="+name, converted)
+			w.want(w.setWithMC(w.root, "user", "ann", name), 200, "")
+			w.wantBackupAccess(name, importedAnn, want)
+		}
+	}
 }

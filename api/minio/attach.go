@@ -142,9 +142,15 @@ func (r *Request) applyAttachments(verb, kind, name string, policies []string) (
 				return nil, err
 			}
 		}
-		if r.View().Sum() != before {
-			changed = append(changed, p)
+		if r.View().Sum() == before {
+			continue
 		}
+		if verb == "Attach" { // also the renewal of an expired attachment
+			if err := r.checkRedefined(p, h); err != nil {
+				return nil, err
+			}
+		}
+		changed = append(changed, p)
 	}
 	return changed, nil
 }

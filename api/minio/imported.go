@@ -21,6 +21,21 @@ func (r *Request) renamedPolicies(name string) (all []*iam.Policy) {
 	return all
 }
 
+// checkRedefined rejects attaching a built-in policy whose name meant a restricted policy in MinIO. It does not attach the imported
+// policy instead, because a caller who is allowed to create policies could then redirect an administrator's script.
+func (r *Request) checkRedefined(name string, h holder) error {
+	if p, err := r.policy(name); err != nil || !p.Builtin {
+		return err
+	}
+	for _, p := range r.renamedPolicies(name) {
+		if migrate.IsRestricted(name, p.DefaultDocument()) {
+			return iam.Errorf(iam.InvalidInput, "Nothing was changed: %s is a built-in policy for every bucket, but the policy %s from MinIO is restricted. "+
+				"Use that name, or attach the built-in policy with `doorward policy attach %s --%s %s`.", name, p.Name, name, strings.ToLower(h.kind), h.name)
+		}
+	}
+	return nil
+}
+
 // detachRenamed detaches the renamed policies of each name, and returns the names that changed. It leaves policies with a Deny
 // attached and returns them, because detaching one can grant access, and the caller has not named it.
 func (r *Request) detachRenamed(kind, name string, policies []string) (changed, retained []string, err error) {
