@@ -143,7 +143,24 @@ func (a *app) planImport(ctx context.Context, c *client.Client, result *migrate.
 			gone[[2]string{item.Kind, item.Name}] = true
 		}
 	}
+	plan.Items, findings = replaceRejected(plan.Items, findings, result.IfRejected)
 	return finished(plan, findings), d.Without(gone), nil
+}
+
+// replaceRejected replaces each rejected policy that has an entry in ifRejected, and the notes on it, with that finding.
+func replaceRejected(items []portable.Item, findings []migrate.Finding, ifRejected map[string]migrate.Finding) ([]portable.Item, []migrate.Finding) {
+	var kept []portable.Item
+	for _, item := range items {
+		f := ifRejected[item.Name]
+		if item.Kind != f.Kind || item.Action != portable.Refuse {
+			kept = append(kept, item)
+			continue
+		}
+		findings = slices.DeleteFunc(findings, func(note migrate.Finding) bool { return note.Kind == f.Kind && note.Name == f.Name })
+		f.Text += item.Reason
+		findings = append(findings, f)
+	}
+	return kept, findings
 }
 
 // highest joins limits that several steps go beyond.

@@ -1,0 +1,52 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/doorward/doorward/api/migrate"
+	"github.com/doorward/doorward/authz/policy"
+)
+
+func newPolicyConvert(a *app) *cobra.Command {
+	var from string
+	var isForServiceAccount bool
+	cmd := &cobra.Command{
+		Use:   "convert FILE",
+		Short: "Convert a MinIO policy document offline, as the import does",
+		Long: `Print the document that import minio would store for a policy file, and the import's notes
+on standard error. The result names the actions and resources that MinIO implies, and omits
+actions outside S3. Converting it again changes nothing.
+
+Convert only files that were written for MinIO. The command fails if no statement remains,
+or if it would drop an iam: or doorward: action, or a Deny on an sts: action.`,
+		Example: `  doorward policy convert --from minio reports.json >converted.json
+  doorward policy convert --from minio --service-account backup-key.json`,
+		RunE: func(_ *cobra.Command, args []string) error {
+			if from != "minio" {
+				return withHint(errors.New("--from must name the system that the document was written for"), "Use --from minio.")
+			}
+			text, err := a.readDocument(args[0])
+			if err != nil {
+				return err
+			}
+			kind := policy.Identity
+			if isForServiceAccount {
+				kind = policy.Session
+			}
+			document, notes, err := migrate.ConvertMinIO([]byte(text), kind)
+			for _, note := range notes {
+				a.say("%s: %s", args[0], note)
+			}
+			if err != nil {
+				return fmt.Errorf("%s cannot be converted: %w", args[0], err)
+			}
+			return a.text(indented(document))
+		},
+	}
+	cmd.Flags().StringVar(&from, "from", "", "`SYSTEM` that the document was written for: minio")
+	cmd.Flags().BoolVar(&isForServiceAccount, "service-account", false, "the document is a service account's own policy")
+	return cmd
+}
