@@ -25,6 +25,7 @@ import (
 // The programs that `make test-long SUITE=servers` has built.
 const (
 	minioProgram    = "../../bin/minio"
+	mcProgram       = "../../bin/mc"
 	doorwardProgram = "../../bin/doorward"
 )
 
