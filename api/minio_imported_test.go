@@ -250,7 +250,7 @@ func TestAttachingARestrictedBuiltinNameChangesNothing(t *testing.T) {
 		before := w.store.View().Sum()
 		for kind, holder := range map[string]string{"user": "ann", "group": "staff"} {
 			for _, a := range []answer{w.attachWithMC(w.root, kind, holder, "logs", "readwrite"), w.setWithMC(w.root, kind, holder, "logs", "readwrite")} {
-				if a.status != 400 || !strings.Contains(a.message, "minio-readwrite") || !strings.Contains(a.message, "`doorward policy attach readwrite --"+kind+" "+holder+"`") {
+				if a.status != 400 || !strings.Contains(a.message, "minio-readwrite") || !strings.Contains(a.message, "`doorward "+kind+" attach "+holder+" readwrite`") {
 					t.Errorf("%s: %d %s", holder, a.status, a.body)
 				}
 			}

@@ -30,7 +30,7 @@ func (r *Request) checkRedefined(name string, h holder) error {
 	for _, p := range r.renamedPolicies(name) {
 		if migrate.IsRestricted(name, p.DefaultDocument()) {
 			return iam.Errorf(iam.InvalidInput, "Nothing was changed: %s is a built-in policy for every bucket, but the policy %s from MinIO is restricted. "+
-				"Use that name, or attach the built-in policy with `doorward policy attach %s --%s %s`.", name, p.Name, name, strings.ToLower(h.kind), h.name)
+				"Use that name, or attach the built-in policy with `doorward %s attach %s %s`.", name, p.Name, strings.ToLower(h.kind), h.name, name)
 		}
 	}
 	return nil
