@@ -45,7 +45,7 @@ func (w *World) checkHealthy() {
 func TestADamagedLeaderExitsAndItsRestartRepairsIt(t *testing.T) {
 	for _, size := range []int{1, 3} {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {
-			within(t, size, nil, func(t *testing.T, w *World) {
+			within(t, size, WithHistory, func(t *testing.T, w *World) {
 				leader, s := w.Leader(), newStorm(w, 1)
 				name, key, h := s.user(0).Name, s.credential(leader, 0), w.sidecar("s3", leader)
 				time.Sleep(2 * time.Second) // for the first verification
