@@ -102,6 +102,8 @@ const (
 	DiffersEncryption = "encryption"
 	DiffersCORS       = "cors"
 	DiffersLifecycle  = "lifecycle"
+
+	DiffersOtherLifecycle = "other-lifecycle" // a rule of the target can delete objects that the source retains
 )
 
 // NewPreparation requests the preparation of a bucket at another S3 server.

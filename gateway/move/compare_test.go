@@ -161,6 +161,10 @@ func FuzzResponses(f *testing.F) {
 		for _, s := range settings {
 			_, _ = s.parse(text)
 		}
+		if names, _ := listOtherExpirations(text, text); len(names) > 0 {
+			t.Errorf("the rules %q differ from themselves", names)
+		}
+		hasSameRules(text, text)
 		_, _, _ = decodeMarker(string(text))
 		if a, b, err := decodeMarker(encodeMarker(string(text), "")); a != string(text) || b != "" || err != nil {
 			t.Errorf("the marker has %q and %q: %v", a, b, err)

@@ -74,8 +74,12 @@ func applySettings(ctx context.Context, target *Bucket, wanted map[string]value,
 func (b *Bucket) apply(ctx context.Context, s *setting, wanted value) (reason string, err error) {
 	actual, err := b.read(ctx, s)
 	switch {
-	case err != nil, actual.summary == wanted.summary:
+	case err != nil:
 		return "", err
+	case actual.summary == wanted.summary && s.isRuleList() && !hasSameRules(actual.document, wanted.document):
+		return "the bucket already has other rules", nil
+	case actual.summary == wanted.summary:
+		return "", nil
 	case actual.summary != "":
 		return "the bucket already has " + actual.summary + " instead of " + wanted.summary, nil
 	case !b.Dialect.Routes(s.put): // the server might execute another operation

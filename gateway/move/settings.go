@@ -27,6 +27,9 @@ type setting struct {
 	isRule bool
 }
 
+// isRuleList reports whether the summary is only the number of rules.
+func (s *setting) isRuleList() bool { return s.kind == v1.DiffersCORS || s.kind == v1.DiffersLifecycle }
+
 // configuration has the compared elements of all settings' documents.
 type configuration struct {
 	XMLName           xml.Name
@@ -166,15 +169,22 @@ func compareSettings(ctx context.Context, source, target *Bucket, page *v1.Compa
 			page.Warnings = append(page.Warnings, lostLocksWarning)
 		}
 		actual, err := target.read(ctx, s)
+		var expiring []string
+		if err == nil && s.kind == v1.DiffersLifecycle {
+			expiring, err = listOtherExpirations(wanted.document, actual.document)
+		}
 		switch {
 		case err != nil:
 			return err
+		case len(expiring) > 0:
+			detail := fmt.Sprintf("%s at %s, which can delete objects that %s retains", describeRules(expiring), target.Server, source.Server)
+			page.Differences = append(page.Differences, v1.Difference{Kind: v1.DiffersOtherLifecycle, Detail: detail})
 		case source.isUnreadable(s):
 			page.NotCompared = append(page.NotCompared, s.title+" (not known to be supported at "+source.Server+")")
 		case wanted.summary != actual.summary && (wanted.summary != "" || s.isRule):
 			detail := fmt.Sprintf("%s at %s, %s at %s", cmp.Or(wanted.summary, "off"), source.Server, cmp.Or(actual.summary, "off"), target.Server)
 			page.Differences = append(page.Differences, v1.Difference{Kind: s.kind, Detail: detail})
-		case wanted.summary != "" && (s.kind == v1.DiffersCORS || s.kind == v1.DiffersLifecycle):
+		case wanted.summary != "" && s.isRuleList():
 			page.NotCompared = append(page.NotCompared, "the contents of "+s.title+" rules")
 		}
 	}

@@ -17,7 +17,7 @@ import (
 // acceptableDifferences are the values of --accept.
 var acceptableDifferences = []string{
 	v1.DiffersMissing, v1.DiffersExtra, v1.DiffersContent, v1.DiffersMetadata,
-	v1.DiffersVersioning, v1.DiffersObjectLock, v1.DiffersRetention, v1.DiffersEncryption,
+	v1.DiffersVersioning, v1.DiffersObjectLock, v1.DiffersRetention, v1.DiffersEncryption, v1.DiffersOtherLifecycle,
 }
 
 // bucketSwitch holds the arguments and flags of the command.
@@ -159,9 +159,14 @@ func rejectDifferences(summary *comparisonSummary, kinds []string) error {
 	if len(kinds) == 0 {
 		return nil
 	}
-	remedy := "Give the copy the same settings; --apply-rules sets the default retention."
+	remedy := "Give the copy the same settings; --apply-rules sets the default retention, and the lifecycle rules if the copy has none."
 	if slices.ContainsFunc(kinds, func(kind string) bool { return differenceTitles[kind] != "" }) {
 		remedy = "If " + summary.Source + " has the current objects, copy again: `" + catchUpCommand(&summary.Move) + "`."
+	}
+	for _, g := range summary.Differences {
+		if g.Kind == v1.DiffersOtherLifecycle && slices.Contains(kinds, g.Kind) {
+			remedy = "With the server's own key, delete " + g.Examples[0].Detail + ". " + remedy
+		}
 	}
 	return withHint(fmt.Errorf("the bucket was not switched: %w", errCopyDiffers),
 		"%s To switch despite the differences, add --accept %s. To cancel: doorward bucket unfreeze %s", remedy, strings.Join(kinds, ","), summary.Bucket)
