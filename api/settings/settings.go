@@ -87,10 +87,11 @@ func UpdateSettings(c *call.Call) (*v1.Settings, error) {
 	return settingsAnswer(c), nil
 }
 
-// nameAccounts replaces names of accounts by their numbers.
+// nameAccounts replaces names of accounts by their numbers. A stored number stays even if its account has been deleted, because
+// the deletion can be undone.
 func nameAccounts(c *call.Call, accounts []string) error {
 	for i, name := range accounts {
-		if name == publicaccess.EveryAccount {
+		if name == publicaccess.EveryAccount || slices.Contains(c.View.Settings().NoPublicAccess, name) {
 			continue
 		}
 		a, err := c.AccountNamed(name)
