@@ -104,7 +104,7 @@ func TestAScriptWithConvertedFilesDecidesAsAtMinIO(t *testing.T) {
 	compareDecisions(t, "after the import", minio, gateway)
 
 	for _, command := range []string{"attach site readwrite --user bob", "attach site writeonly --group editors"} {
-		if out, err := after.try(t, "mc admin policy "+command); err == nil || !strings.Contains(out, "`doorward user attach") {
+		if out, err := after.try(t, "mc admin policy "+command); err == nil || !strings.Contains(out, "attach the built-in policy with `doorward ") {
 			t.Errorf("%s: %v\n%s", command, err, out)
 		}
 	}
