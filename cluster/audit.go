@@ -94,19 +94,6 @@ func (n *store) PutRecords(ctx context.Context, records [][]byte) error {
 // Leads reports whether this node is the Raft leader.
 func (n *store) Leads() bool { return n.raft.IsLeader() }
 
-// Forwarded returns the sequence of the last audit record that was forwarded.
-func (n *store) Forwarded() uint64 {
-	if latest := n.replica.latest.Load(); latest != nil {
-		return latest.Audit().Forwarded
-	}
-	return 0
-}
-
-// PutForwarded replicates the sequence number of the last forwarded audit record to all nodes.
-func (n *store) PutForwarded(ctx context.Context, sequence uint64) error {
-	return n.command(ctx, iam.PutForwarded{Sequence: sequence})
-}
-
 // auditLoop periodically syncs the audit log to disk, and fetches from other nodes the records of entries that
 // this node skipped by installing a snapshot.
 func (n *upkeep) auditLoop(ctx context.Context) error {

@@ -29,6 +29,7 @@ type replica struct {
 	skipped  atomic.Uint64                // fsm.Machine.Skipped, set after the feed has the entry
 	past     *lineage.History
 	verifier *verifier
+	rewind   forwardingRewind
 	recorder
 	changes.Writer
 }
@@ -42,12 +43,12 @@ func (r *replica) Apply(entries []raft.Entry) ([][]any, error) {
 	for i, e := range entries {
 		batch[i] = fsm.Entry{Index: iam.Index(e.Index), Commands: e.Commands}
 	}
-	behind := r.machine.Audit().Head
+	before := r.machine.Audit()
 	applied, err := r.machine.Apply(batch)
 	if err != nil {
 		return nil, err
 	}
-	r.raft.TimeWrite("audit log", func() { r.record(behind, applied) }, r.isAuditProgressing)
+	r.raft.TimeWrite("audit log", func() { r.record(before.Head, applied) }, r.isAuditProgressing)
 	r.raft.TimeWrite("history", func() { r.Record(applied) }, r.History.IsProgressing)
 	results := make([][]any, len(applied))
 	steps := make([]feed.Step, len(applied))
@@ -62,6 +63,7 @@ func (r *replica) Apply(entries []raft.Entry) ([][]any, error) {
 			r.log.Error("command failed and had no effect", "index", a.Index, "reason", alarm)
 		}
 	}
+	r.rewind.update(before, r.machine.Audit())
 	r.latest.Store(r.machine.Snapshot())
 	r.recordEpoch()
 	r.feed.Publish(steps)

@@ -3,13 +3,16 @@
 package healthtest
 
 import (
+	"context"
 	"fmt"
 	"reflect"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/cluster/clustertest"
 	"github.com/doorward/doorward/internal/health"
 	"github.com/doorward/doorward/internal/tier"
@@ -23,6 +26,12 @@ func TestASiteWorksAgainAfterADamagedNodeHasRestarted(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				s := newSite(t, nodes, nil)
+				received := &recordingReceiver{hashes: map[string]bool{}}
+				s.receiver = received
+				for node := range nodes {
+					_ = s.apis[node].Stop() // only the context has ended it
+					s.serve(node)
+				}
 				s.await("before the damage", time.Minute, s.checkHealthy)
 				s.loseChange()
 				s.restart(0)
@@ -43,6 +52,7 @@ func TestASiteWorksAgainAfterADamagedNodeHasRestarted(t *testing.T) {
 				for _, n := range s.Others(nil) {
 					s.checkRepaired(n)
 				}
+				s.await("the receiver has every record", time.Minute, func() error { return received.checkHasAll(s.Node(0)) })
 			})
 		})
 	}
@@ -55,7 +65,9 @@ func (s *site) loseChange() {
 	time.Sleep(2 * time.Second) // for the first verification
 	synctest.Wait()
 	s.Node(0).View().Settings().GuardRails[0][0] += " "
-	s.administer("PATCH /v1/settings", map[string]any{"keys_per_user": 7}, nil)
+	for keys := 3; keys <= 7; keys++ {
+		s.administer("PATCH /v1/settings", map[string]any{"keys_per_user": keys}, nil)
+	}
 	s.Node(0).AwaitExit(time.Minute)
 }
 
@@ -75,4 +87,38 @@ func (s *site) checkRepaired(n *clustertest.Node) {
 			s.t.Errorf("the audit log of %s has the lost change: %s", n.Host(), r.Text)
 		}
 	}
+}
+
+// recordingReceiver remembers the forwarded audit records.
+type recordingReceiver struct {
+	mu     sync.Mutex
+	hashes map[string]bool
+	sent   int
+}
+
+func (r *recordingReceiver) Send(_ context.Context, entries []audit.Entry) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, e := range entries {
+		r.hashes[e.Hash] = true
+	}
+	r.sent += len(entries)
+	return nil
+}
+
+func (r *recordingReceiver) Close() {}
+
+func (r *recordingReceiver) checkHasAll(n *clustertest.Node) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	entries, err := n.Config().Audit.(*audit.Store).Read(0, 1000)
+	for _, e := range entries {
+		if !r.hashes[e.Hash] {
+			return fmt.Errorf("it lacks %s", e.Record)
+		}
+	}
+	if r.sent > 2*len(r.hashes) {
+		return fmt.Errorf("%d records were sent %d times in all", len(r.hashes), r.sent)
+	}
+	return err
 }
