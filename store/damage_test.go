@@ -23,8 +23,8 @@ const secret = "MARKER-of-a-long-secret"
 
 // logLine has the attributes of the messages that a damaged node logs.
 type logLine struct {
-	Msg, Change, Caller, Call, Reason string
-	Effects                           []string
+	Msg, Change, Account, Caller, Call, Reason string
+	Effects                                    []string
 }
 
 // verifiedStore is a store that has passed its first verification. The next one is that of a snapshot.
@@ -103,7 +103,7 @@ func TestADamagedNodeLogsItsUnverifiedChangesAsTheHistoryShowsThem(t *testing.T)
 		t.Fatal(err)
 	}
 	slices.Reverse(shown)
-	s.call("POST", "/v1/accounts", map[string]any{"name": "physics"})
+	s.call("POST", "/v1/accounts", map[string]any{"name": "physics", "id": "111111111111"})
 	s.damageAndClose()
 
 	logged := s.find("a change may be lost")
@@ -114,6 +114,9 @@ func TestADamagedNodeLogsItsUnverifiedChangesAsTheHistoryShowsThem(t *testing.T)
 		if got := logged[i]; got.Change != x.ID || got.Caller != string(x.Caller) || got.Call != x.Action || !slices.Equal(got.Effects, linesOf(x)) {
 			t.Errorf("the log has %+v, and the history %+v", got, x)
 		}
+	}
+	if logged[0].Account != string(iam.FirstAccount) || logged[4].Account != "111111111111" {
+		t.Errorf("the accounts are %s and %s", logged[0].Account, logged[4].Account)
 	}
 	for i, want := range []string{"+ user/bob", "~ user/bob status: Active → Inactive", "keys_per_user: 2 → 3", `+ {"Effect":"Deny"`, "+ account/"} {
 		if got := strings.Join(logged[i].Effects, "\n"); !strings.Contains(got, want) {
