@@ -159,13 +159,14 @@ func rejectDifferences(summary *comparisonSummary, kinds []string) error {
 	if len(kinds) == 0 {
 		return nil
 	}
-	remedy := "Give the copy the same settings; --apply-rules sets the default retention, and the lifecycle rules if the copy has none."
+	remedy := "Give the copy the same settings; --apply-rules sets the default retention."
 	if slices.ContainsFunc(kinds, func(kind string) bool { return differenceTitles[kind] != "" }) {
 		remedy = "If " + summary.Source + " has the current objects, copy again: `" + catchUpCommand(&summary.Move) + "`."
 	}
 	for _, g := range summary.Differences {
 		if g.Kind == v1.DiffersOtherLifecycle && slices.Contains(kinds, g.Kind) {
-			remedy = "With the server's own key, delete " + g.Examples[0].Detail + ". " + remedy
+			remedy = "With the server's own key, delete " + g.Examples[0].Detail +
+				". Delete the copy's other lifecycle rules too, so that --apply-rules copies the current ones. " + remedy
 		}
 	}
 	return withHint(fmt.Errorf("the bucket was not switched: %w", errCopyDiffers),
