@@ -12,7 +12,9 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cluster"
+	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/health"
 	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/raft"
 	"github.com/doorward/doorward/test/tenanttest"
@@ -212,11 +214,31 @@ func (c *copies) consistent() {
 	}
 }
 
+// replaceDiverged follows the remedy of the status. If most disks were rolled back, their nodes can reuse a term, and the
+// remaining node then takes its own entries of that term for theirs.
+func (c *copies) replaceDiverged() {
+	c.t.Helper()
+	time.Sleep(2 * c.nodes[0].cfg.CompareEvery)
+	for _, n := range c.nodes {
+		if n.Ailment().Condition != health.NodeDiverged {
+			continue
+		}
+		n.Stop()
+		n.must(c.Change(peer.Remove, n))
+		n.Wipe()
+		n.must(n.Join(c.t.Context(), []string{c.Leader().host}))
+		c.AwaitVoters(3)
+	}
+}
+
 func (c *copies) verify(h *host) {
 	c.t.Helper()
 	c.repair()
 	c.StopLoad()
 	c.consistent()
+	if c.told {
+		c.replaceDiverged()
+	}
 	c.agree()
 	h.caughtUp(c.Leader())
 	for _, key := range c.keys {
