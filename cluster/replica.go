@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 
@@ -22,7 +21,6 @@ type replica struct {
 	machine  *fsm.Machine
 	raft     *raft.Node
 	feed     *feed.Feed
-	log      *slog.Logger
 	secrets  *secrets                     // of the node
 	keys     *atomic.Pointer[keys]        // of the node
 	latest   atomic.Pointer[fsm.Snapshot] // of the machine as View shows it
