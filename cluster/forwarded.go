@@ -25,6 +25,10 @@ func (r *forwardingRewind) update(before, after wire.Audit) {
 	}
 }
 
+// IsForwarder reports whether this node is the leader, and has replayed its log. Until then, its position is outdated, and its
+// audit log can have the records of lost changes. It does not block.
+func (n *store) IsForwarder() bool { return n.Leads() && n.replica.secrets.read.Load() }
+
 // Forwarded returns the sequence of the last audit record that was forwarded.
 func (n *store) Forwarded() uint64 {
 	latest := n.replica.latest.Load() // first, because it is stored after the rewind
