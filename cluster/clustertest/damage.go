@@ -129,7 +129,10 @@ func (n *Node) FailSnapshots() (release func()) {
 	return func() { n.FailDisk(nil) }
 }
 
-// DamageUser flips a bit of a user's record in the node's memory. A second call flips it back.
+// DamageUser flips a bit of a user's record in the node's memory. A second call flips it back. Like faulty memory, the
+// write is not synchronized with later reads.
+//
+//go:norace
 func (n *Node) DamageUser(name string) {
 	n.world.t.Helper()
 	synctest.Wait() // until nothing reads the record
