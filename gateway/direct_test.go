@@ -3,6 +3,7 @@ package gateway
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -24,16 +26,46 @@ type scripted struct {
 	*testing.T
 	listener  net.Listener
 	transport *direct
+	scheme    string
 }
 
-func script(t *testing.T) *scripted {
+// overBothSchemes runs a test in parallel over HTTP and HTTPS.
+func overBothSchemes(t *testing.T, test func(t *testing.T, scheme string)) {
+	t.Parallel()
+	for _, scheme := range []string{"http", "https"} {
+		t.Run(scheme, func(t *testing.T) {
+			t.Parallel()
+			test(t, scheme)
+		})
+	}
+}
+
+// loopbackTLS returns the configurations of a server at 127.0.0.1 and of its clients.
+var loopbackTLS = sync.OnceValues(func() (server, client *tls.Config) {
+	s := httptest.NewTLSServer(nil)
+	defer s.Close()
+	return &tls.Config{Certificates: s.TLS.Certificates, DynamicRecordSizingDisabled: true}, s.Client().Transport.(*http.Transport).TLSClientConfig
+})
+
+// configure points a gateway to the server.
+func (s *scripted) configure(c *Config) {
+	transport := NewTransport()
+	_, transport.TLSClientConfig = loopbackTLS()
+	c.Backend, c.Transport = &url.URL{Scheme: s.scheme, Host: s.listener.Addr().String()}, transport
+}
+
+func script(t *testing.T, scheme string) *scripted {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { listener.Close() })
 	_ = listener.(*net.TCPListener).SetDeadline(time.Now().Add(time.Minute)) // a test that fails ends
-	return &scripted{t, listener, withDirect(&Config{Backend: backend(listener.Addr().String()), Transport: NewTransport()}).(*direct)}
+	s := &scripted{T: t, listener: listener, scheme: scheme}
+	var config Config
+	s.configure(&config)
+	s.transport = withDirect(&config).(*direct)
+	return s
 }
 
 // played is the server's side of a connection.
@@ -51,6 +83,14 @@ func (s *scripted) accept() played {
 	}
 	s.Cleanup(func() { conn.Close() })
 	_ = conn.SetDeadline(time.Now().Add(time.Minute)) // the same
+	return s.play(conn)
+}
+
+func (s *scripted) play(conn net.Conn) played {
+	if s.scheme == "https" {
+		server, _ := loopbackTLS()
+		conn = tls.Server(conn, server)
+	}
 	return played{s.T, conn, bufio.NewReader(conn)}
 }
 
@@ -93,7 +133,7 @@ func (s *scripted) ask(ctx context.Context, method string, fields ...string) <-c
 }
 
 func (s *scripted) request(ctx context.Context, method string, fields ...string) *http.Request {
-	r := &http.Request{Method: method, URL: &url.URL{Scheme: "http", Host: s.transport.host, Path: "/b/k"}, Header: http.Header{}}
+	r := &http.Request{Method: method, URL: &url.URL{Scheme: s.scheme, Host: s.transport.host, Path: "/b/k"}, Header: http.Header{}}
 	for i := 0; i < len(fields); i += 2 {
 		r.Header.Set(fields[i], fields[i+1])
 	}
@@ -122,62 +162,65 @@ func (s *scripted) idle() played {
 
 // TestAConnectionIsUsedAgainOnlyAfterAWholeAnswer, and after nothing else: the next request is another client's.
 func TestAConnectionIsUsedAgainOnlyAfterAWholeAnswer(t *testing.T) {
-	t.Parallel()
-	for _, row := range []struct {
-		name, method, answer, want string
-		again                      bool
-	}{
-		{"a body of a length", "GET", okWith("one"), "200 one", true},
-		{"a body in chunks", "GET", "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n0\r\nA: b\r\n\r\n", "200 one", true},
-		{"a HEAD", "HEAD", "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\n", "200 ", true},
-		{"not modified", "GET", "HTTP/1.1 304 Not Modified\r\nContent-Length: 3\r\n\r\n", "304 ", true},
-		{"interim answers", "GET", "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Early Hints\r\nLink: x\r\n\r\n" + okWith("one"), "200 one", true},
-		{"the server's last answer", "GET", "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 3\r\n\r\none", "200 one", false},
-		{"a second answer", "GET", okWith("one") + okWith("forged"), "200 one", false},
-		{"a body after a HEAD", "HEAD", okWith(okWith("forged")), "200 ", false},
-		{"broken chunks", "GET", "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nx\r\n", "error", false},
-		{"another protocol", "GET", "HTTP/1.1 101 Switching Protocols\r\n\r\n", "error", false},
-		{"no HTTP", "GET", "SSH-2.0\r\n\r\n", "error", false},
-		{"interim answers without end", "GET", strings.Repeat("HTTP/1.1 103 Early Hints\r\nLink: "+strings.Repeat("x", 1<<20)+"\r\n\r\n", 11) + okWith("one"), "error", false},
-	} {
-		t.Run(row.name, func(t *testing.T) {
-			s := script(t)
-			conn := s.idle()
-			got := s.ask(t.Context(), row.method)
-			conn.answer(row.answer)
-			s.want(got, row.want)
-			got = s.ask(t.Context(), "GET")
-			if !row.again {
-				conn.awaitClose()
-				conn = s.accept()
-			}
-			conn.answer(okWith("two"))
-			s.want(got, "200 two")
-		})
-	}
+	overBothSchemes(t, func(t *testing.T, scheme string) {
+		for _, row := range []struct {
+			name, method, answer, want string
+			again                      bool
+		}{
+			{"a body of a length", "GET", okWith("one"), "200 one", true},
+			{"a body in chunks", "GET", "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n0\r\nA: b\r\n\r\n", "200 one", true},
+			{"a HEAD", "HEAD", "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\n", "200 ", true},
+			{"not modified", "GET", "HTTP/1.1 304 Not Modified\r\nContent-Length: 3\r\n\r\n", "304 ", true},
+			{"interim answers", "GET", "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Early Hints\r\nLink: x\r\n\r\n" + okWith("one"), "200 one", true},
+			{"the server's last answer", "GET", "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 3\r\n\r\none", "200 one", false},
+			{"a second answer", "GET", okWith("one") + okWith("forged"), "200 one", false},
+			{"a body after a HEAD", "HEAD", okWith(okWith("forged")), "200 ", false},
+			{"broken chunks", "GET", "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nx\r\n", "error", false},
+			{"another protocol", "GET", "HTTP/1.1 101 Switching Protocols\r\n\r\n", "error", false},
+			{"no HTTP", "GET", "SSH-2.0\r\n\r\n", "error", false},
+			{"interim answers without end", "GET", strings.Repeat("HTTP/1.1 103 Early Hints\r\nLink: "+strings.Repeat("x", 1<<20)+"\r\n\r\n", 11) + okWith("one"), "error", false},
+		} {
+			t.Run(row.name, func(t *testing.T) {
+				s := script(t, scheme)
+				conn := s.idle()
+				got := s.ask(t.Context(), row.method)
+				conn.answer(row.answer)
+				s.want(got, row.want)
+				got = s.ask(t.Context(), "GET")
+				if !row.again {
+					conn.awaitClose()
+					conn = s.accept()
+				}
+				conn.answer(okWith("two"))
+				s.want(got, "200 two")
+			})
+		}
+	})
 }
 
 // TestWhatAServerSendsUnaskedIsNobodysAnswer, also if it comes while the connection is idle.
 func TestWhatAServerSendsUnaskedIsNobodysAnswer(t *testing.T) {
-	t.Parallel()
-	s := script(t)
-	_, _ = io.WriteString(s.idle(), "HTTP/1.1 408 Request Timeout\r\nContent-Length: 0\r\n\r\n")
-	raw, err := s.transport.idle[0].Conn.(*net.TCPConn).SyscallConn()
-	if err == nil {
-		err = raw.Read(arrived)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	got := s.ask(t.Context(), "GET")
-	go func() { // if there is a new connection; ends with the listener
-		if conn, err := s.listener.Accept(); err == nil {
-			defer conn.Close()
-			_, _ = http.ReadRequest(bufio.NewReader(conn))
-			_, _ = io.WriteString(conn, okWith("two"))
+	overBothSchemes(t, func(t *testing.T, scheme string) {
+		s := script(t, scheme)
+		_, _ = io.WriteString(s.idle(), "HTTP/1.1 408 Request Timeout\r\nContent-Length: 0\r\n\r\n")
+		raw, err := s.transport.idle[0].Conn.(*net.TCPConn).SyscallConn()
+		if err == nil {
+			err = raw.Read(arrived)
 		}
-	}()
-	s.want(got, "200 two")
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := s.ask(t.Context(), "GET")
+		go func() { // if there is a new connection; ends with the listener
+			if conn, err := s.listener.Accept(); err == nil {
+				defer conn.Close()
+				far := s.play(conn)
+				_, _ = http.ReadRequest(far.in)
+				_, _ = io.WriteString(far, okWith("two"))
+			}
+		}()
+		s.want(got, "200 two")
+	})
 }
 
 // arrived reports whether a socket has something to read.
@@ -188,175 +231,177 @@ func arrived(fd uintptr) bool {
 
 // TestARequestThatMeetsTheEndOfAnIdleConnectionIsSentOnceMore, and not if its answer has begun.
 func TestARequestThatMeetsTheEndOfAnIdleConnectionIsSentOnceMore(t *testing.T) {
-	t.Parallel()
-	s := script(t)
-	s.idle().Close()
-	conn := s.idle()
+	overBothSchemes(t, func(t *testing.T, scheme string) {
+		s := script(t, scheme)
+		s.idle().Close()
+		conn := s.idle()
 
-	got := s.ask(t.Context(), "GET")
-	conn.answer("").Close()
-	conn = s.accept().answer(okWith("again"))
-	s.want(got, "200 again")
+		got := s.ask(t.Context(), "GET")
+		conn.answer("").Close()
+		conn = s.accept().answer(okWith("again"))
+		s.want(got, "200 again")
 
-	got = s.ask(t.Context(), "GET")
-	conn.answer("HTTP/1.1 408 Request Timeout\r\nContent-Length: 0\r\nConnection: close\r\n\r\n").Close()
-	conn = s.accept().answer(okWith("again"))
-	s.want(got, "200 again")
-
-	got = s.ask(t.Context(), "GET")
-	conn.answer("").Close()
-	s.accept().answer("").Close()
-	s.want(got, "error: unexpected EOF")
-
-	for _, begun := range []string{"HTTP/1.1 200", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf"} {
-		conn = s.idle()
 		got = s.ask(t.Context(), "GET")
-		conn.answer(begun).Close()
+		conn.answer("HTTP/1.1 408 Request Timeout\r\nContent-Length: 0\r\nConnection: close\r\n\r\n").Close()
+		conn = s.accept().answer(okWith("again"))
+		s.want(got, "200 again")
+
+		got = s.ask(t.Context(), "GET")
+		conn.answer("").Close()
+		s.accept().answer("").Close()
 		s.want(got, "error: unexpected EOF")
-	}
+
+		for _, begun := range []string{"HTTP/1.1 200", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf"} {
+			conn = s.idle()
+			got = s.ask(t.Context(), "GET")
+			conn.answer(begun).Close()
+			s.want(got, "error: unexpected EOF")
+		}
+	})
 }
 
 // TestASlowServerIsNotAskedTwice: it would keep the client waiting twice as long.
 func TestASlowServerIsNotAskedTwice(t *testing.T) {
-	t.Parallel()
-	s := script(t)
-	conn := s.idle()
-	s.transport.next.ResponseHeaderTimeout = 50 * time.Millisecond
-	s.transport.next.DialContext = func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("asked twice") }
-	_, err := s.transport.RoundTrip(s.request(t.Context(), "GET"))
-	if failed, is := errors.AsType[net.Error](err); !is || !failed.Timeout() {
-		t.Errorf("%v, want a timeout", err)
-	}
-	_, _ = http.ReadRequest(conn.in) // if it was sent in time
-	conn.awaitClose()
+	overBothSchemes(t, func(t *testing.T, scheme string) {
+		s := script(t, scheme)
+		conn := s.idle()
+		s.transport.next.ResponseHeaderTimeout = 50 * time.Millisecond
+		s.transport.next.DialContext = func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("asked twice") }
+		_, err := s.transport.RoundTrip(s.request(t.Context(), "GET"))
+		if failed, is := errors.AsType[net.Error](err); !is || !failed.Timeout() {
+			t.Errorf("%v, want a timeout", err)
+		}
+		_, _ = http.ReadRequest(conn.in) // if it was sent in time
+		conn.awaitClose()
+	})
 }
 
 // TestABodyMayTakeAsLongAsItLikes: the timeout is for the head of an answer.
 func TestABodyMayTakeAsLongAsItLikes(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		near, far := net.Pipe()
-		next := NewTransport()
-		next.DialContext = func(context.Context, string, string) (net.Conn, error) { return near, nil }
-		s := &scripted{T: t, transport: withDirect(&Config{Backend: backend("s3"), Transport: next}).(*direct)}
-		got := s.ask(t.Context(), "GET")
-		played{t, far, bufio.NewReader(far)}.answer("HTTP/1.1 200 OK\r\n\r\n")
-		time.Sleep(2 * next.ResponseHeaderTimeout)
-		_, _ = io.WriteString(far, "late")
-		far.Close()
-		s.want(got, "200 late")
+	overBothSchemes(t, func(t *testing.T, scheme string) {
+		_, client := loopbackTLS()
+		synctest.Test(t, func(t *testing.T) {
+			near, far := net.Pipe()
+			next := NewTransport()
+			next.DialContext = func(context.Context, string, string) (net.Conn, error) { return near, nil }
+			next.TLSClientConfig = client
+			s := &scripted{T: t, scheme: scheme}
+			s.transport = withDirect(&Config{Backend: &url.URL{Scheme: scheme, Host: "127.0.0.1"}, Transport: next}).(*direct)
+			got := s.ask(t.Context(), "GET")
+			conn := s.play(far).answer("HTTP/1.1 200 OK\r\n\r\n")
+			time.Sleep(2 * next.ResponseHeaderTimeout)
+			_, _ = io.WriteString(conn, "late")
+			conn.Close()
+			s.want(got, "200 late")
+		})
 	})
 }
 
 // TestAClientThatLeavesEndsItsConnection, before the answer and within it, which is not read to its end.
 func TestAClientThatLeavesEndsItsConnection(t *testing.T) {
-	t.Parallel()
-	const endless = "HTTP/1.1 200 OK\r\nContent-Length: 1000000000000\r\n\r\nbegins"
-	s := script(t)
-	for _, sent := range []string{"", endless, "HTTP/1.1 200 OK\r\n\r\nends with the connection"} {
-		conn := s.idle()
-		ctx, cancel := context.WithCancel(t.Context())
-		got := s.ask(ctx, "GET")
-		conn.answer(sent)
-		cancel()
-		s.want(got, "error: context canceled")
-		conn.awaitClose()
-	}
-	conn, closed := s.idle(), make(chan error)
-	go func() { // awaited below
-		answer, err := s.transport.RoundTrip(s.request(t.Context(), "GET"))
-		if err == nil {
-			err = answer.Body.Close()
+	overBothSchemes(t, func(t *testing.T, scheme string) {
+		const endless = "HTTP/1.1 200 OK\r\nContent-Length: 1000000000000\r\n\r\nbegins"
+		s := script(t, scheme)
+		for _, sent := range []string{"", endless, "HTTP/1.1 200 OK\r\n\r\nends with the connection"} {
+			conn := s.idle()
+			ctx, cancel := context.WithCancel(t.Context())
+			got := s.ask(ctx, "GET")
+			conn.answer(sent)
+			cancel()
+			s.want(got, "error: context canceled")
+			conn.awaitClose()
 		}
-		closed <- err
-	}()
-	conn.answer(endless).awaitClose()
-	if err := <-closed; err != nil {
-		t.Error(err)
-	}
+		conn, closed := s.idle(), make(chan error)
+		go func() { // awaited below
+			answer, err := s.transport.RoundTrip(s.request(t.Context(), "GET"))
+			if err == nil {
+				err = answer.Body.Close()
+			}
+			closed <- err
+		}()
+		conn.answer(endless).awaitClose()
+		if err := <-closed; err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // TestTheEndOfARequestLeavesItsConnectionToTheNext: net/http cancels each when it has been answered.
 func TestTheEndOfARequestLeavesItsConnectionToTheNext(t *testing.T) {
-	t.Parallel()
-	s := script(t)
-	conn := s.idle()
-	for range 3 {
-		ctx, cancel := context.WithCancel(t.Context())
-		got := s.ask(ctx, "GET")
-		conn.answer(okWith("next"))
-		s.want(got, "200 next")
-		cancel()
-	}
+	overBothSchemes(t, func(t *testing.T, scheme string) {
+		s := script(t, scheme)
+		conn := s.idle()
+		for range 3 {
+			ctx, cancel := context.WithCancel(t.Context())
+			got := s.ask(ctx, "GET")
+			conn.answer(okWith("next"))
+			s.want(got, "200 next")
+			cancel()
+		}
+	})
 }
 
 // TestIdleConnectionsAreBoundedInNumberAndTime as those of the transport are.
 func TestIdleConnectionsAreBoundedInNumberAndTime(t *testing.T) {
-	t.Parallel()
-	s := script(t)
-	s.transport.next.MaxIdleConnsPerHost = 0
-	s.idle().awaitClose()
-	s.transport.next.MaxIdleConnsPerHost, s.transport.next.IdleConnTimeout = 1, time.Millisecond
-	s.idle().awaitClose()
-	s.transport.mu.Lock()
-	defer s.transport.mu.Unlock()
-	if len(s.transport.idle) > 0 {
-		t.Error("a connection that has expired is kept")
-	}
+	overBothSchemes(t, func(t *testing.T, scheme string) {
+		s := script(t, scheme)
+		s.transport.next.MaxIdleConnsPerHost = 0
+		s.idle().awaitClose()
+		s.transport.next.MaxIdleConnsPerHost, s.transport.next.IdleConnTimeout = 1, time.Millisecond
+		s.idle().awaitClose()
+		s.transport.mu.Lock()
+		defer s.transport.mu.Unlock()
+		if len(s.transport.idle) > 0 {
+			t.Error("a connection that has expired is kept")
+		}
+	})
 }
 
 // TestARefusalArrivesAlthoughTheRequestWasNotRead to its end.
 func TestARefusalArrivesAlthoughTheRequestWasNotRead(t *testing.T) {
-	t.Parallel()
-	s := script(t)
-	got := s.ask(t.Context(), "GET", "X-Amz-Meta-Large", strings.Repeat("x", 32<<20)) // more than buffers on the way hold
-	conn := s.accept()
-	_, _ = conn.in.Peek(1)
-	_, _ = io.WriteString(conn, "HTTP/1.1 431 Too Large\r\nContent-Length: 0\r\n\r\n")
-	conn.Close()
-	s.want(got, "431 ")
-}
-
-// TestAllElseIsLeftToNetHTTP, which sends no write twice, hears refusals while it sends a body, and speaks TLS.
-func TestAllElseIsLeftToNetHTTP(t *testing.T) {
-	t.Parallel()
-	s := script(t)
-	for name, change := range map[string]func(*http.Request){
-		"a write":          func(r *http.Request) { r.Method = "DELETE" },
-		"a body":           func(r *http.Request) { r.Body = io.NopCloser(strings.NewReader("x")) },
-		"TLS":              func(r *http.Request) { r.URL.Scheme = "https" },
-		"another server":   func(r *http.Request) { r.URL.Host = "other" },
-		"a line in a line": func(r *http.Request) { r.Header.Set("X-Amz-Meta-A", "a\r\nX-Auth-Principal: b") },
-	} {
-		r := s.request(t.Context(), "GET")
-		change(r)
-		if s.transport.canHandle(r) {
-			t.Errorf("%s is sent directly", name)
-		}
-	}
-
-	secure := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "private") }))
-	defer secure.Close()
-	url := front(t, nil, func(c *Config) {
-		transport := NewTransport()
-		transport.TLSClientConfig = secure.Client().Transport.(*http.Transport).TLSClientConfig
-		c.Transport, c.Backend = transport, &url.URL{Scheme: "https", Host: secure.Listener.Addr().String()}
+	overBothSchemes(t, func(t *testing.T, scheme string) {
+		s := script(t, scheme)
+		got := s.ask(t.Context(), "GET", "X-Amz-Meta-Large", strings.Repeat("x", 32<<20)) // more than buffers on the way hold
+		conn := s.accept()
+		_, _ = conn.in.Peek(1)
+		_, _ = io.WriteString(conn, "HTTP/1.1 431 Too Large\r\nContent-Length: 0\r\n\r\n")
+		conn.Close()
+		s.want(got, "431 ")
 	})
-	if status, text := send(t, request(t, user(t, "encrypted", everything), "GET", url, "/bucket/k", sigv4.UnsignedPayload, nil)); text != "private" {
-		t.Errorf("with TLS: %d %s", status, text)
-	}
 }
 
-// TestAServerWithoutAPortIsAtThatOfHTTP, and a gateway reads from it directly.
-func TestAServerWithoutAPortIsAtThatOfHTTP(t *testing.T) {
-	t.Parallel()
-	for host, want := range map[string]string{"s3": "s3:80", "[::1]": "[::1]:80", "s3:9000": "s3:9000"} {
-		g, err := New(Config{Sidecar: Inside{}, Backend: backend(host), Key: sigv4.Credentials{AccessKeyID: backendKey}})
-		if err != nil {
-			t.Fatal(err)
+// TestAllElseIsLeftToNetHTTP, which sends no write twice, and hears refusals while it sends a body.
+func TestAllElseIsLeftToNetHTTP(t *testing.T) {
+	overBothSchemes(t, func(t *testing.T, scheme string) {
+		s := script(t, scheme)
+		for name, change := range map[string]func(*http.Request){
+			"a write":          func(r *http.Request) { r.Method = "DELETE" },
+			"a body":           func(r *http.Request) { r.Body = io.NopCloser(strings.NewReader("x")) },
+			"another scheme":   func(r *http.Request) { r.URL.Scheme = map[string]string{"http": "https", "https": "http"}[scheme] },
+			"another server":   func(r *http.Request) { r.URL.Host = "other" },
+			"a line in a line": func(r *http.Request) { r.Header.Set("X-Amz-Meta-A", "a\r\nX-Auth-Principal: b") },
+		} {
+			r := s.request(t.Context(), "GET")
+			change(r)
+			if s.transport.canHandle(r) {
+				t.Errorf("%s is sent directly", name)
+			}
 		}
-		if got := g.first.config.Transport.(*direct).address; got != want {
-			t.Errorf("%s is dialed as %s, want %s", host, got, want)
+	})
+}
+
+// TestAServerWithoutAPortIsAtThatOfItsScheme, and a gateway reads from it directly.
+func TestAServerWithoutAPortIsAtThatOfItsScheme(t *testing.T) {
+	overBothSchemes(t, func(t *testing.T, scheme string) {
+		port := map[string]string{"http": "80", "https": "443"}[scheme]
+		for host, want := range map[string]string{"s3": "s3:" + port, "[::1]": "[::1]:" + port, "s3:9000": "s3:9000"} {
+			g, err := New(Config{Sidecar: Inside{}, Backend: &url.URL{Scheme: scheme, Host: host}, Key: sigv4.Credentials{AccessKeyID: backendKey}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := g.first.config.Transport.(*direct).address; got != want {
+				t.Errorf("%s is dialed as %s, want %s", host, got, want)
+			}
 		}
-	}
+	})
 }

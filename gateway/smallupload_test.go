@@ -16,7 +16,7 @@ import (
 // uploadThrough returns a function that starts a small upload through a gateway to the scripted server.
 func (s *scripted) uploadThrough() func(content string) <-chan string {
 	as := user(s.T, "uploader", everything)
-	gateway := front(s.T, nil, func(c *Config) { c.Backend = backend(s.listener.Addr().String()) })
+	gateway := front(s.T, nil, s.configure)
 	return func(content string) <-chan string {
 		got, r := make(chan string, 1), request(s.T, as, "PUT", gateway, "/b/k", sigv4.UnsignedPayload, strings.NewReader(content))
 		go func() { // ends with the response
@@ -47,35 +47,37 @@ func (p played) store(want string) played {
 }
 
 func TestARejectedSmallUploadIsNotFollowedByAnotherRequest(t *testing.T) {
-	t.Parallel()
-	s := script(t)
-	upload := s.uploadThrough()
-	const smuggled = "DELETE /other HTTP/1.1\r\nHost: a\r\n\r\n"
-	for _, status := range []string{"307", "409", "503"} {
-		got := upload(smuggled)
-		conn := s.accept().answer("HTTP/1.1 " + status + " No\r\nContent-Length: 0\r\n\r\n") // without reading the body
-		s.want(got, status)
-		if rest, err := io.ReadAll(conn.in); string(rest) != smuggled || err != nil {
-			t.Errorf("after a %s, the connection has %q: %v", status, rest, err)
+	overBothSchemes(t, func(t *testing.T, scheme string) {
+		s := script(t, scheme)
+		upload := s.uploadThrough()
+		const smuggled = "DELETE /other HTTP/1.1\r\nHost: a\r\n\r\n"
+		for _, status := range []string{"307", "409", "503"} {
+			got := upload(smuggled)
+			conn := s.accept().answer("HTTP/1.1 " + status + " No\r\nContent-Length: 0\r\n\r\n") // without reading the body
+			s.want(got, status)
+			if rest, err := io.ReadAll(conn.in); string(rest) != smuggled || err != nil {
+				t.Errorf("after a %s, the connection has %q: %v", status, rest, err)
+			}
 		}
-	}
+	})
 }
 
 func TestASmallUploadIsNeverRepeated(t *testing.T) {
-	t.Parallel()
-	s := script(t)
-	upload := s.uploadThrough()
-	for response, want := range map[string]string{"": "500", "HTTP/1.1 408 Timeout\r\nContent-Length: 0\r\n\r\n": "408"} {
-		got := upload("first")
-		conn := s.accept().store("first") // a repeated upload would arrive here
+	overBothSchemes(t, func(t *testing.T, scheme string) {
+		s := script(t, scheme)
+		upload := s.uploadThrough()
+		for response, want := range map[string]string{"": "500", "HTTP/1.1 408 Timeout\r\nContent-Length: 0\r\n\r\n": "408"} {
+			got := upload("first")
+			conn := s.accept().store("first") // a repeated upload would arrive here
+			s.want(got, "200")
+			got = upload("second")
+			conn.answer(response).Close()
+			s.want(got, want)
+		}
+		got := upload("last")
+		s.accept().store("last")
 		s.want(got, "200")
-		got = upload("second")
-		conn.answer(response).Close()
-		s.want(got, want)
-	}
-	got := upload("last")
-	s.accept().store("last")
-	s.want(got, "200")
+	})
 }
 
 func TestASlowSmallUploadOccupiesNoConnectionAndIsNotStoredInPart(t *testing.T) {
