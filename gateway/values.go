@@ -21,7 +21,7 @@ func (x *exchange) checkValues() error {
 		}
 	}
 	for name, value := range x.fields().Parameters() {
-		if err := s3.CheckParameter(name, value); err != nil {
+		if err := s3.CheckParameter(name, value); err != nil && !s3.DropsValue(x.in.Method, name, value) {
 			return toS3Error(err)
 		}
 	}

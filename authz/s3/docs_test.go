@@ -176,7 +176,7 @@ const pageRefusals = `## What is refused
 | a subresource that is not implemented; an unknown query parameter that comes with another method than GET and HEAD, or is a word of letters and hyphens and none that web pages, social networks or advertisers add | ` + "`NotImplemented`" + ` 501 |
 | two subresources at once | ` + "`InvalidRequest`" + ` |
 | a header, parameter or form field that is read, given twice with different values | ` + "`InvalidArgument`" + ` |
-| a parameter that is known but for its case; a subresource with a value; ` + "`versionId`, `uploadId` or `partNumber`" + ` without one, or where the operation takes none | ` + "`InvalidArgument`" + ` |
+| a parameter that is known but for its case; a subresource with a value, except that gateways and the middleware drop the value of a POST with ` + "`?uploads=1` or `?delete=1`; `versionId`, `uploadId` or `partNumber`" + ` without one, or where the operation takes none | ` + "`InvalidArgument`" + ` |
 | ` + "`x-amz-copy-source`" + ` that names no bucket and key, or on an operation that does not copy | ` + "`InvalidArgument`" + ` |
 | a malformed percent escape; a key that is not UTF-8; a raw space, ` + "`#`" + ` or control character in the target; a raw ` + "`;`" + ` in a query value that tells what the request is | ` + "`InvalidURI`" + ` |
 | a key of more than 1024 bytes | ` + "`KeyTooLongError`" + ` |

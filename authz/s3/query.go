@@ -83,6 +83,9 @@ func (r *Result) readParam(p param, name, raw string) error {
 	}
 	r.params |= 1 << p
 	kind := params[p].kind
+	if r.request.QueryFiltered && DropsValue(r.request.Method, name, raw) {
+		raw = ""
+	}
 	switch {
 	case kind == subresource && raw != "":
 		return iam.Errorf(InvalidArgument, "query parameter %s takes no value", name)

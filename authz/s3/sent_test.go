@@ -2,7 +2,10 @@ package s3
 
 import (
 	"slices"
+	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/authz/head"
 )
 
 func TestForeign(t *testing.T) {
@@ -14,6 +17,33 @@ func TestForeign(t *testing.T) {
 	} {
 		if got := Foreign(name); got != want {
 			t.Errorf("%q: %v", name, got)
+		}
+	}
+}
+
+// Only a gateway drops the value. The server behind another caller would receive it.
+func TestASidecarRejectsASubresourceWithAValue(t *testing.T) {
+	for _, isFiltered := range []bool{false, true} {
+		var r Result
+		err := testMapper(t).Map(&Request{Method: "POST", Host: "s3.example.net", Target: "/b1/k?uploads=1", QueryFiltered: isFiltered}, &r)
+		if (err == nil) != isFiltered {
+			t.Errorf("with QueryFiltered %v: %v", isFiltered, err)
+		}
+	}
+}
+
+// Foreign does not examine the fields that package head knows.
+func TestNoKnownFieldIsForeign(t *testing.T) {
+	for f := head.Field(1); int(f) < head.Fields; f++ {
+		name := strings.TrimSuffix(f.Line(), ":")
+		if head.Of(name) != f {
+			t.Fatalf("%q is not the name of field %d", name, f)
+		}
+		if name == upgrade || slices.ContainsFunc(foreignFields, func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
+			t.Errorf("%s is known and foreign", name)
+		}
+		if dotted := strings.ReplaceAll(name, "-", "."); dotted != name && !Foreign(dotted) {
+			t.Errorf("%s is not foreign", dotted)
 		}
 	}
 }
