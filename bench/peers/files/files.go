@@ -4,6 +4,8 @@ package files
 import (
 	"bytes"
 	"context"
+	"crypto/md5"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -134,6 +136,7 @@ type Request struct {
 	User                int
 	Method, Path, Range string
 	Body                []byte
+	HasMD5              bool // it sends Content-MD5, as rclone does
 }
 
 // Do sends a request, and writes the body of the response to w.
@@ -144,6 +147,10 @@ func (s *Server) Do(ctx context.Context, request Request, w io.Writer) error {
 	}
 	if request.Range != "" {
 		r.Header.Set("Range", request.Range)
+	}
+	if request.HasMD5 {
+		sum := md5.Sum(request.Body)
+		r.Header.Set("Content-MD5", base64.StdEncoding.EncodeToString(sum[:]))
 	}
 	if s.key == key {
 		r.Header.Set("X-Amz-Doorward-Owner", fmt.Sprint(FirstUID+request.User, ":", gid))

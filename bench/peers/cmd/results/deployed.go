@@ -13,10 +13,14 @@ const (
 	smallPut  = "PUT of 4 KiB with a CRC32 trailer, with TLS and the access log"
 	secureGet = "TLS GET of 64 MiB from an HTTPS server, per GiB"
 
+	smallSecureGet = "TLS GET of 4 KiB from an HTTPS server"
+
 	overMinimal = "÷ minimal"
 )
 
 var smallTraffics = []traffic{{smallGet, true, nil, 4 << 10, 16}, {smallPut, true, front.EncodeTrailer, 4 << 10, 16}}
+
+var secureTraffics = []traffic{{secureGet, true, nil, front.Largest, 2}, {smallSecureGet, true, nil, 4 << 10, 16}}
 
 // deployedSection measures the gateway with the features that sites turn on.
 func deployedSection(p *page) error { return p.withDataPath(21, p.measureDeployed) }
@@ -42,9 +46,13 @@ func (p *page) measureDeployed(path *front.DataPath, s schedule) error {
 		return err
 	}
 	s.turns = min(s.turns, 7)
-	costs, err := traffic{secureGet, true, nil, front.Largest, 2}.measureCosts(p.ctx, path, s, routes)
-	if err == nil {
-		p.figures.Add(secureTable, "rounds", s.turns).Row(secureGet, compareWithPeers(routes, costs)...)
+	table = p.figures.Add(secureTable, "rounds", s.turns)
+	for _, t := range secureTraffics {
+		costs, err := t.measureCosts(p.ctx, path, s, routes)
+		if err != nil {
+			return err
+		}
+		table.Row(t.name, compareWithPeers(routes, costs)...)
 	}
-	return err
+	return nil
 }

@@ -42,6 +42,7 @@ var stackRequests = []stackRequest{
 	{name: "GET of 4 KiB", Request: files.Request{Method: http.MethodGet, Path: "/data/small"}, count: 960, hasOwnKey: true},
 	{name: "HEAD of 4 KiB", Request: files.Request{Method: http.MethodHead, Path: "/data/small"}, count: 960, hasOwnKey: true},
 	{name: "PUT of 32 MiB", Request: files.Request{Method: http.MethodPut, Path: "/data/large"}, size: 32 << 20, count: 2, isLarge: true},
+	{name: "PUT of 32 MiB with Content-MD5", Request: files.Request{Method: http.MethodPut, Path: "/data/large", HasMD5: true}, size: 32 << 20, count: 2, isLarge: true},
 	{name: "GET of 32 MiB", Request: files.Request{Method: http.MethodGet, Path: "/data/large"}, count: 6, isLarge: true},
 	{name: "range of 4 KiB", Request: files.Request{Method: http.MethodGet, Path: "/data/large", Range: "bytes=8192-12287"}, count: 480},
 	{name: "listing of 1,000 objects", Request: files.Request{Method: http.MethodGet, Path: "?list-type=2&prefix=many/"}, count: 8},
