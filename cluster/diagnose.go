@@ -33,7 +33,10 @@ func (n *membership) diagnoseStore(s *Survey, members []raft.Member) {
 	if last := n.backups.get(); last.taken > last.confirmedAt {
 		others = append(others, health.BackupUnconfirmed.New("the last backup file was not confirmed to be complete"))
 	}
-	others = slices.Concat(others, checkVoterCount(countVoters(members)), findReplaced(s.Members), checkVoteSettings(s), findConflicts(s.Members))
+	if voters := countVoters(members); voters >= n.cfg.MaxVoters || !s.hasSuccessor() {
+		others = append(others, checkVoterCount(voters)...)
+	}
+	others = slices.Concat(others, findReplaced(s.Members), checkVoteSettings(s), findConflicts(s.Members))
 	s.Findings = append(s.Findings, others...)
 	s.Warnings = append(s.Warnings, health.Lines(others)...)
 }
@@ -126,6 +129,15 @@ func countVoters(members []raft.Member) (voters int) {
 		}
 	}
 	return voters
+}
+
+// hasSuccessor reports whether a healthy member follows the leader without a vote, and is allowed to get one. The leader
+// promotes such a member if the number of voters is even.
+func (s *Survey) hasSuccessor() bool {
+	return s.Leader != "" && slices.ContainsFunc(s.Members, func(m MemberState) bool {
+		isFollowing := m.Well() && m.Leader == s.Leader && m.Unconfirmed <= maxUnconfirmed
+		return isFollowing && !m.Voter && !m.NeverVotes && !m.Record.NeverVotes
+	})
 }
 
 func checkVoterCount(voters int) (all []health.Finding) {
