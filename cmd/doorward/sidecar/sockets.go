@@ -3,6 +3,7 @@ package sidecar
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"maps"
 	"net"
@@ -89,10 +90,10 @@ func takeSockets(s *config.Sidecar, held service.Inherited, p Process) (sockets 
 	sockets.Server.Name, sockets.Server.Logger = "doorward "+p.Version, p.Log.With("part", "socket")
 	sockets.Server.Users = access.operations
 	if sockets.Frames, err = takeSocket(held, framesSocket, access.frames); err != nil {
-		return sockets, err
+		return sockets, describeSocketError("socket", err)
 	}
 	if sockets.Gateway, err = takeSocket(held, gatewaySocket, access.gateway); err != nil {
-		return sockets, err
+		return sockets, describeSocketError("versitygw_socket", err)
 	}
 	if sockets.HTTP, err = held.Listen(httpSocket, s.HTTP); err != nil {
 		return sockets, fmt.Errorf("http: %w", err)
@@ -101,6 +102,14 @@ func takeSockets(s *config.Sidecar, held service.Inherited, p Process) (sockets 
 		return sockets, fmt.Errorf("metrics: %w", err)
 	}
 	return sockets, nil
+}
+
+// describeSocketError names the setting of a Unix socket that cannot be opened.
+func describeSocketError(setting string, err error) error {
+	if errors.Is(err, fs.ErrPermission) { // not wrapped, or the command would suggest a chown of the data directory
+		return fmt.Errorf("setting %s: %s; choose a path that this user can write, or an empty one to disable the socket", setting, err.Error())
+	}
+	return fmt.Errorf("setting %s: %w", setting, err)
 }
 
 // tryDoors says which socket could not be made, beside those that would be taken over.
