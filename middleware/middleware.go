@@ -4,6 +4,7 @@
 // Traceparent and Tracestate, and all context values except the route of an outer router. Follow three rules:
 //   - Replace an object only after reading its whole body without an error. A wrong signature or checksum fails the last read.
 //   - Implement or reject the core operations, which include CopyObject and UploadPartCopy, and those in [Config.Supports].
+//     HeadBucket, HeadObject, ListObjects, ListObjectsV2 and ListBuckets are required, because the middleware itself sends them.
 //   - Wrap the whole S3 router. The handler also receives the middleware's own reads, even for a denied request. Behind a router's
 //     Use, or around a single route, they reach the wrong operation, which can destroy data.
 package middleware

@@ -62,7 +62,7 @@ func (r *Request) checkBucketEmpty() error {
 		return err
 	}
 	if r.Dialect.Routes(s3.OpListObjectVersions) || !isUnimplemented(versions) {
-		if err := checkListingEmpty(versions); err != nil {
+		if err := checkListingEmpty(s3.OpListObjectVersions, versions); err != nil {
 			return err
 		}
 	}
@@ -70,15 +70,15 @@ func (r *Request) checkBucketEmpty() error {
 	if err != nil {
 		return err
 	}
-	return checkListingEmpty(objects)
+	return checkListingEmpty(s3.OpListObjects, objects)
 }
 
-func checkListingEmpty(response Response) error {
+func checkListingEmpty(query s3.Operation, response Response) error {
 	switch p, ok := parsePage(response); {
 	case response.IsMissing(): // the deletion reports it
 		return nil
 	case !ok:
-		return errEmptinessUnknown
+		return NewQueryError("whether the bucket is empty", query, response.Status)
 	case p.HasObjects():
 		return newError("BucketNotEmpty", http.StatusConflict, "The bucket that you tried to delete is not empty. Delete its objects and their versions first.")
 	}

@@ -22,5 +22,5 @@ func (r *Request) checkCreateOnly() error {
 	case response.Status == http.StatusOK, response.Status == http.StatusBadRequest: // the latter for an object with SSE-C
 		return newError("PreconditionFailed", http.StatusPreconditionFailed, "At least one of the pre-conditions you specified did not hold: the object exists.")
 	}
-	return errObjectUnknown
+	return errObjectUnknown(s3.OpHeadObject, response.Status)
 }

@@ -50,7 +50,7 @@ func (r *Request) checkNotDeleted(bucket string, status int) error {
 	case http.StatusBadRequest:
 		return newError(s3.InvalidRequest, http.StatusBadRequest, "The S3 server rejects the object's key or version id.")
 	default:
-		return errObjectUnknown
+		return errObjectUnknown(s3.OpHeadObject, status)
 	}
 	if exists, err := BucketExists(r.Server, bucket); err != nil || !exists { // the server reports a missing bucket
 		return err

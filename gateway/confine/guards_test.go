@@ -2,6 +2,7 @@ package confine
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -182,6 +183,29 @@ func failuresOf(query string) map[string]step {
 	return all
 }
 
+// operationOf returns the name of a query's S3 operation.
+func operationOf(query string) string {
+	switch method, target, _ := strings.Cut(query, " "); {
+	case method == "HEAD" && target == "b/":
+		return "HeadBucket"
+	case method == "GET":
+		return map[string]string{"b?versions": "ListObjectVersions", "b?versioning": "GetBucketVersioning", "b?uploads": "ListMultipartUploads"}[target]
+	case method == "LIST" && target == "b/":
+		return "ListObjects"
+	default:
+		return map[string]string{"HEAD": "HeadObject", "LIST": "ListObjectsV2", "ABORT": "AbortMultipartUpload"}[method]
+	}
+}
+
+func TestOnlyAnImplementedQueryIsWorthARetry(t *testing.T) {
+	for status, want := range map[int]string{501: "The server must implement", 405: "The server must implement", 500: "Please try again"} {
+		_, err := BucketExists(&script{t, []step{head("b/", status)}}, "b")
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("status %d: %v, want %q", status, err, want)
+		}
+	}
+}
+
 func TestAFailedQueryNeverCountsAsAbsentOrEmpty(t *testing.T) {
 	for _, s := range scenarios {
 		for n, healthy := range s.steps {
@@ -195,6 +219,10 @@ func TestAFailedQueryNeverCountsAsAbsentOrEmpty(t *testing.T) {
 					}
 					if got := outcomeOf(r, err); got != want || err == nil {
 						t.Errorf("%s at %s: %s, want that the whole request fails with %s", s.line, s.product, got, want)
+					}
+					cause := fmt.Sprintf("%s had the status %d.", operationOf(healthy.query), failed.response.Status)
+					if failed.err == nil && err != nil && !strings.Contains(err.Error(), cause) {
+						t.Errorf("%s at %s: %q lacks %q", s.line, s.product, err, cause)
 					}
 				})
 			}

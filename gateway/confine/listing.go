@@ -2,6 +2,7 @@ package confine
 
 import (
 	"bytes"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -70,7 +71,7 @@ func (r *Request) MoveListingInside(query url.Values) bool {
 func (r *Request) CheckListing(document []byte) error {
 	inside, err := listsOnlyPrefix(document, r.Fields.Parameter("prefix"))
 	if err != nil {
-		return errUnreported("a listing that the gateway can verify")
+		return NewQueryError("a listing that the gateway can verify", r.Operation, http.StatusOK)
 	}
 	if !inside {
 		return errInvalid("The S3 server would list keys outside the prefix. Use the delimiter /, a prefix without empty segments, and a start position that begins with the prefix.")

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/gateway/compat"
 )
 
@@ -62,7 +63,7 @@ func TestNoPartOfAListingCountsAsEmpty(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		whole := list("", rapid.SliceOfN(rapid.StringMatching(`[a-z]{1,3}`), 1, 3).Draw(t, "keys")...).response
 		whole.Body = whole.Body[:rapid.IntRange(0, len(whole.Body)).Draw(t, "length")]
-		if checkListingEmpty(whole) == nil {
+		if checkListingEmpty(s3.OpListObjects, whole) == nil {
 			t.Fatalf("%s counts as empty", whole.Body)
 		}
 	})
@@ -74,7 +75,7 @@ func FuzzListing(f *testing.F) {
 	f.Add([]byte(noSuchBucket))
 	f.Fuzz(func(t *testing.T, document []byte) {
 		response := Response{Status: 200, Body: document}
-		if response.Code() != "" && checkListingEmpty(response) == nil {
+		if response.Code() != "" && checkListingEmpty(s3.OpListObjects, response) == nil {
 			t.Error("an error document counts as an empty listing")
 		}
 		p, _ := parsePage(response)

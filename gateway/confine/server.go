@@ -3,6 +3,7 @@ package confine
 import (
 	"bytes"
 	"encoding/xml"
+	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -43,17 +44,19 @@ func (r Response) Code() iam.Code {
 	return cause.Code
 }
 
-// errUnreported is the error for a query that has failed.
-func errUnreported(fact string) error {
-	return newError(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report "+fact+". Please try again.")
+// NewQueryError returns the error for a query whose response, with the given status, does not report a fact.
+func NewQueryError(fact string, query s3.Operation, status int) error {
+	remedy := "Please try again."
+	if status == http.StatusNotImplemented || status == http.StatusMethodNotAllowed {
+		remedy = "The server must implement that operation."
+	}
+	message := fmt.Sprintf("The S3 server did not report %s: its response to %s had the status %d. %s", fact, query.Name(), status, remedy)
+	return newError(iam.ServiceUnavailable, http.StatusServiceUnavailable, message)
 }
 
-var (
-	errObjectUnknown     = errUnreported("whether the object exists")
-	errBucketUnknown     = errUnreported("whether the bucket exists")
-	errEmptinessUnknown  = errUnreported("whether the bucket is empty")
-	errVersioningUnknown = errUnreported("whether the bucket has versions")
-)
+func errObjectUnknown(query s3.Operation, status int) error {
+	return NewQueryError("whether the object exists", query, status)
+}
 
 // objectStatuses are the statuses of a HEAD response that describe the object or its name. Any other status is a failure.
 var objectStatuses = []int{
@@ -67,7 +70,7 @@ var objectStatuses = []int{
 func (r *Request) headObject(o Object, header http.Header) (Response, error) {
 	response, err := r.Server.Head(o, header)
 	if err == nil && !slices.Contains(objectStatuses, response.Status) {
-		err = errObjectUnknown
+		err = errObjectUnknown(s3.OpHeadObject, response.Status)
 	}
 	return response, err
 }
@@ -99,7 +102,7 @@ func BucketExists(server Server, bucket string) (bool, error) {
 	case http.StatusBadRequest:
 		return false, newError(s3.InvalidBucketName, http.StatusBadRequest, "The S3 server does not accept this bucket name.")
 	}
-	return false, errBucketUnknown
+	return false, NewQueryError("whether the bucket exists", s3.OpHeadBucket, response.Status)
 }
 
 // parsePage returns the listing in a response. It reports false for a failure, such as an error document with status 200, or

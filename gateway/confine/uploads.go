@@ -8,7 +8,9 @@ import (
 	"github.com/doorward/doorward/gateway/compat"
 )
 
-var errUploadsUnknown = errUnreported("that the bucket's multipart uploads are aborted")
+func errUploadsUnknown(query s3.Operation, status int) error {
+	return NewQueryError("that the bucket's multipart uploads are aborted", query, status)
+}
 
 // AbortUploads precedes the deletion of a bucket at a server that would pass its uploads to the next bucket of that name. After the
 // deletion, the server aborts none. A bucket with objects or versions retains its uploads, because its deletion fails.
@@ -22,7 +24,7 @@ func (r *Request) AbortUploads() error {
 	}
 	page, ok := parsePage(response)
 	if !ok || page.HasInvalidKey {
-		return errUploadsUnknown
+		return errUploadsUnknown(s3.OpListMultipartUploads, response.Status)
 	}
 	if len(page.Upload) == 0 {
 		return nil
@@ -36,11 +38,11 @@ func (r *Request) AbortUploads() error {
 			return err
 		}
 		if response.Status != http.StatusNoContent && !response.IsMissing() {
-			return errUploadsUnknown
+			return errUploadsUnknown(s3.OpAbortMultipartUpload, response.Status)
 		}
 	}
 	if page.IsTruncated { // the client's retry aborts the next page
-		return errUploadsUnknown
+		return errUploadsUnknown(s3.OpListMultipartUploads, response.Status)
 	}
 	return nil
 }

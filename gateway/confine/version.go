@@ -84,7 +84,7 @@ func parseVersioning(response Response) (status string, err error) {
 		Status  string
 	}
 	if response.Status != http.StatusOK || xml.Unmarshal(response.Body, &versioning) != nil {
-		return "", errVersioningUnknown
+		return "", NewQueryError("whether the bucket has versions", s3.OpGetBucketVersioning, response.Status)
 	}
 	return versioning.Status, nil
 }
