@@ -40,13 +40,13 @@ func (c *checker) checkCertificates() {
 			c.raise(health.CertificateExpiring.New("expires in %s, at %s", formatAge(left), at).Named(x.name))
 		}
 	}
-	next := slices.MinFunc(all, func(a, b certificate) int { return a.expires.Compare(b.expires) }).expires.Sub(c.now)
-	switch {
-	case next < certificateNotice:
+	next := slices.MinFunc(all, func(a, b certificate) int { return a.expires.Compare(b.expires) })
+	switch left := next.expires.Sub(c.now); {
+	case left < certificateNotice:
 	case slices.ContainsFunc(c.cluster.Members, func(m v1.ClusterMember) bool { return !m.Healthy && m.CertExpires == "" }):
-		c.skip(health.Certificate, "", "not all nodes report theirs; of the others, the next one expires in %s", formatAge(next))
+		c.skip(health.Certificate, "", "not all nodes report theirs; of the others, the next one expires in %s: %s", formatAge(left), next.name)
 	default:
-		c.pass(health.Certificate, "", "the next one expires in %s", formatAge(next))
+		c.pass(health.Certificate, "", "the next one expires in %s: %s", formatAge(left), next.name)
 	}
 }
 
