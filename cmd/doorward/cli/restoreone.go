@@ -33,7 +33,8 @@ func (r *restoreOne) add(cmd *cobra.Command) {
 	f.BoolVar(&r.allowUnauthenticated, "allow-unauthenticated", false, "with --only: accept a backup that has no MAC, or whose encryption key the store no longer has")
 }
 
-var restoreWords = revertWords{"Restore it? [y/N] ", "restored", "Restore or delete the conflicting records first."}
+// restoreWords has no hint, because the remedy depends on the conflict, whose text names it.
+var restoreWords = revertWords{question: "Restore it? [y/N] ", done: "restored"}
 
 func (r *restoreOne) run(ctx context.Context, a *app, keys *backupKeys, path string) error {
 	if kind, name, _ := strings.Cut(r.name, "/"); name == "" || !slices.Contains(backupitem.Kinds, kind) {
