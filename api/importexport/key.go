@@ -74,6 +74,9 @@ func (w *plannedItem) key(key iam.AccessKey, secret string) {
 		return
 	case !exists:
 		w.add("with access key "+string(key.ID), iam.CreateAccessKey{Key: key})
+		if key.Status == iam.Inactive {
+			w.note("access key " + string(key.ID) + " disabled")
+		}
 		return
 	case !call.SameOwner(old.Owner, key.Owner):
 		w.check(iam.Errorf(iam.EntityAlreadyExists, "Access key %s belongs to another user.", key.ID))
@@ -137,6 +140,9 @@ func (w *plannedItem) serviceAccount(s portable.ServiceAccount) {
 	key := iam.AccessKey{ID: id, Owner: made.Ref(), Status: iam.Active, Created: w.Now, Expires: expires}
 	if w.check(entity.Seal(w.Call, &key, s.Secret)) {
 		w.add("of user "+u.Name, iam.CreateServiceAccount{ServiceAccount: made, Key: key})
+	}
+	if s.Disabled {
+		w.note("disabled")
 	}
 }
 

@@ -3,6 +3,7 @@ package importexport
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
@@ -43,6 +44,9 @@ func (w *plannedItem) user(u portable.User) {
 			return iam.CreateUser{User: *whole}
 		})
 		w.policyMeant(u.Boundary, boundary)
+		if u.Disabled {
+			w.note("disabled")
+		}
 	}
 	w.join(ref, u.Groups)
 	w.holding(ref, u.Policies, u.Inline)
@@ -73,8 +77,25 @@ func (w *plannedItem) changeUser(old *iam.User, u portable.User, posix *iam.POSI
 		change.ApprovePOSIX = entity.CanApprovePOSIX(w.Call, old.Account, entity.TargetOf(entity.OfUser(old)), posix)
 	}
 	if change.Status != 0 || change.SetPOSIX {
-		w.change("status and POSIX ids", change)
+		w.change(describeUpdate(old, change), change)
 	}
+}
+
+// describeUpdate returns the plan's text for a change of a user's status or POSIX IDs.
+func describeUpdate(old *iam.User, change iam.UpdateUser) string {
+	var parts []string
+	switch {
+	case change.Status == iam.Inactive:
+		parts = append(parts, "disabled")
+	case change.Status == iam.Active && old.DisabledByCall: // the user stays disabled
+		parts = append(parts, "no longer disabled by the source")
+	case change.Status == iam.Active:
+		parts = append(parts, "enabled")
+	}
+	if change.SetPOSIX {
+		parts = append(parts, "POSIX ids")
+	}
+	return strings.Join(parts, ", and ")
 }
 
 // isDeclarative reports whether a later document of the same source can undo what this one states.
