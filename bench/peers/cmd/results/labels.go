@@ -47,6 +47,7 @@ var labels = map[string]string{
 	"left":                               "unexpired",
 	"memory of each that is left":        "memory per unexpired session",
 	"most memory":                        "peak memory",
+	"usual size":                         "base size",
 	versionedPutRow:                      "first overwrite of a versioned key, 4 KiB",
 }
 

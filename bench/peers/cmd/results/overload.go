@@ -33,6 +33,9 @@ const (
 	logCrowded = "over HTTP, 6,144 clients"
 )
 
+// throttleTime is a column that is zero if no call was throttled.
+const throttleTime = "time to throttle, p50"
+
 // overloadSection sends more requests than the servers can handle.
 func overloadSection(p *page) error {
 	return errors.Join(p.authPastSaturation(), p.apiPastSaturation())
@@ -119,7 +122,7 @@ func (p *page) apiPastSaturation() (err error) {
 		table.Row(rows[i].name,
 			report.Figure{Name: "rate", Unit: report.PerSecond, Value: measure.Median(o.done)},
 			report.Figure{Name: "throttled", Unit: report.PerSecond, Value: measure.Median(o.refused)},
-			report.Figure{Name: "time to throttle, p50", Unit: report.Nanoseconds, Value: measure.Median(o.took)})
+			report.Figure{Name: throttleTime, Unit: report.Nanoseconds, Value: measure.Median(o.took)})
 	}
 	return nil
 }

@@ -129,25 +129,38 @@ func (p *page) table(name string, texts ...string) string {
 		}
 		fmt.Fprintf(&b, "| %s |", label(row.Name))
 		for _, column := range columns {
-			if f, ok := p.find(place{name, row.Name, column.Name}); ok {
-				fmt.Fprintf(&b, " %s", f)
-			}
-			b.WriteString(" |")
+			b.WriteString(p.formatCell(place{name, row.Name, column.Name}) + " |")
 		}
 		b.WriteString("\n")
 	}
 	return b.String()
 }
 
+// formatCell returns the text of a cell after a space, or nothing if the cell has no samples.
+func (p *page) formatCell(at place) string {
+	f, ok := p.find(at)
+	switch {
+	case !ok, at.figure == throttleTime && f.Value == 0:
+		return ""
+	case slices.ContainsFunc(summary, func(c comparison) bool { return c.ratio().isSame(at) }):
+		return " [above](#benchmark-results)"
+	}
+	return " " + f.String()
+}
+
 // place is the position of a figure in the run.
 type place struct{ table, row, figure string }
+
+func (a place) isSame(b place) bool {
+	return a.table == b.table && label(a.row) == label(b.row) && label(a.figure) == label(b.figure)
+}
 
 // find returns a figure of the run, and whether it was measured.
 func (p *page) find(at place) (report.Figure, bool) {
 	if t := p.figures.Find(at.table); t != nil {
 		for _, row := range t.Rows {
 			for _, f := range row.Figures {
-				if label(row.Name) == label(at.row) && label(f.Name) == label(at.figure) && f.Unit != "" {
+				if at.isSame(place{t.Name, row.Name, f.Name}) && f.Unit != "" {
 					return f, true
 				}
 			}

@@ -85,3 +85,28 @@ func TestAMissingPartLeavesThePageUnchanged(t *testing.T) {
 		t.Errorf("the page was written from one part: %v", err)
 	}
 }
+
+func TestARatioStandsOnce(t *testing.T) {
+	p := &page{figures: new(report.Report)}
+	figures := []report.Figure{
+		{Name: "gateway", Unit: report.Nanoseconds, Value: 510}, {Name: "HAProxy", Unit: report.Nanoseconds, Value: 100},
+		{Name: "÷ best peer", Unit: report.Ratio, Value: 4.84},
+	}
+	table := p.figures.Add(peersTable)
+	table.Row(plainPut, figures...)
+	table.Row("not in the summary", figures...)
+	text := p.summary() + p.table(peersTable)
+	for _, want := range []string{"| **4.8× worse** |", plainPut + " | 510 ns | 100 ns | [above]", "summary | 510 ns | 100 ns | 4.84 |"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the page lacks %q:\n%s", want, text)
+		}
+	}
+}
+
+func TestACellWithoutSamplesIsEmpty(t *testing.T) {
+	p := &page{figures: new(report.Report)}
+	p.figures.Add("overload").Row(apiBusy, report.Figure{Name: "throttled", Unit: report.PerSecond}, report.Figure{Name: throttleTime, Unit: report.Nanoseconds})
+	if got := p.table("overload"); !strings.HasSuffix(got, "| 0/s | |\n") {
+		t.Errorf("got\n%s", got)
+	}
+}

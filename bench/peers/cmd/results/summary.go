@@ -95,13 +95,32 @@ func (c comparison) cells(p *page) string {
 	if !found {
 		return fmt.Sprintf("%s | | | not compared%s", ours, p.describeFailure(c.peers[0].table))
 	}
+	times := advantage(ours, theirs)
+	if ratio, ok := p.find(c.ratio()); ok {
+		times = 1 / ratio.Value
+	}
 	verdict := "level"
-	if times := advantage(ours, theirs); times >= 1.05 {
+	if times >= 1.05 {
 		verdict = formatFactor(times) + " better"
 	} else if 1/times >= 1.05 {
 		verdict = "**" + formatFactor(1/times) + " worse**"
 	}
 	return fmt.Sprintf("%s | %s | %s | %s", ours, name, theirs, verdict)
+}
+
+// ratioColumns maps a table and its column of Doorward's times to the column that divides them by the peer's in each round.
+var ratioColumns = map[[2]string]string{
+	{decisionTable, cpuTime}:                     "CPU time ÷ OPA's",
+	{peersTable, front.Gateway}:                  "÷ best peer",
+	{"stack/32", builtInStack}:                   "built-in ÷ MinIO",
+	{"stack/32" + versionedSuffix, builtInStack}: "built-in ÷ MinIO",
+	{"stack/versitygw", builtInStack + unsynced}: "built-in ÷ versitygw",
+	{filesTable, "doorward-s3"}:                  "÷ versitygw",
+}
+
+// ratio returns the place of the comparison's measured ratio, which only the first table shows. Not every table has one.
+func (c comparison) ratio() place {
+	return place{c.ours.table, c.ours.row, ratioColumns[[2]string{c.ours.table, c.ours.figure}]}
 }
 
 // advantage returns how many times a is better than b. A higher rate is better, and a lower time.
