@@ -16,20 +16,18 @@ import (
 var headlines = []struct {
 	name, peer   string
 	ours, theirs cell
-	unit         string
 }{
-	{"decide a request against 100 statements, over a Unix socket", "OPA", cell{"decision", "Doorward's sidecar", "processor time"}, cell{"decision", "OPA's server", "processor time"}, ""},
-	{"upload a new 4 KiB object", "MinIO", cell{manyClients, "PUT of 4 KiB to a new key", "built-in"}, cell{manyClients, "PUT of 4 KiB to a new key", "MinIO"}, ""},
-	{"download a 4 KiB object", "MinIO", cell{manyClients, "GET of 4 KiB", "built-in"}, cell{manyClients, "GET of 4 KiB", "MinIO"}, ""},
-	{"overwrite a versioned 4 KiB object for the first time", "MinIO", cell{versioned, "versioned overwrite of 4 KiB", "built-in"}, cell{versioned, "versioned overwrite of 4 KiB", "MinIO"}, ""},
-	{"stay idle with 300,000 objects in 30 buckets", "MinIO", cell{"idle", "Doorward", "% of one core"}, cell{"idle", "MinIO", "% of one core"}, "% of a core"},
-	{"forward a 4 KiB download from your own S3 server", "nginx", cell{"deployed", loggedGet, "gateway"}, cell{"deployed", loggedGet, "nginx"}, ""},
+	{"CPU time to verify and authorize a signed request, with 1,000 statements", "MinIO's libraries", cell{"requests", "end to end; 1000 statements", cpuTime}, cell{"requests", "minio-go signer, then minio/pkg policy; 1000 statements", cpuTime}},
+	{"CPU time of a decision over the Unix socket, with 100 statements", "OPA", cell{"decision", "Doorward's sidecar", cpuTime}, cell{"decision", "OPA's server", cpuTime}},
+	{"IAM changes on three nodes, from 128 clients", "etcd", cell{"write", "Doorward API, 128 writers", "rate"}, cell{"write", "etcd, 128 writers", "rate"}},
+	{"median time from killing the leader to the next write", "etcd", cell{"failover", "leader killed, until a write", "p50"}, cell{"failover/etcd", "etcd's leader killed, until its next write", "p50"}},
+	{"whole stack: CPU time of a 4 KiB download", "MinIO", cell{"stack/32", "GET of 4 KiB", "built-in"}, cell{"stack/32", "GET of 4 KiB", "MinIO"}},
+	{"whole stack: CPU time of a versioned delete", "MinIO", cell{versioned, "versioned DELETE of 4 KiB", "built-in"}, cell{versioned, "versioned DELETE of 4 KiB", "MinIO"}},
 }
 
 const (
-	manyClients = "stack/32"
-	versioned   = "stack/32/versioned"
-	loggedGet   = "GET of 4 KiB, with TLS and the access log"
+	cpuTime   = "processor time"
+	versioned = "stack/32/versioned"
 )
 
 // cell is a figure in bench/measurements. The name of its table begins with that of the file.
@@ -55,7 +53,7 @@ func (c cell) read(t *testing.T) string {
 
 // TestReferenceFigures copies the README's table from the measurements.
 func TestReferenceFigures(t *testing.T) {
-	const heading = "| CPU time to | Doorward | compared with | |\n|---|--:|---|--:|"
+	const heading = "| | Doorward | compared with | |\n|---|--:|---|--:|"
 	before, rest, found := strings.Cut(text(t, "../README.md"), heading)
 	_, after, ends := strings.Cut(rest, "\n\n")
 	if !found || !ends {
@@ -63,7 +61,7 @@ func TestReferenceFigures(t *testing.T) {
 	}
 	table := heading
 	for _, h := range headlines {
-		table += fmt.Sprintf("\n| %s | %s | %s | %s |", h.name, h.ours.read(t)+h.unit, h.peer, h.theirs.read(t)+h.unit)
+		table += fmt.Sprintf("\n| %s | %s | %s | %s |", h.name, h.ours.read(t), h.peer, h.theirs.read(t))
 	}
 	manual.Page(t, "../README.md", before+table+"\n\n"+after)
 }
