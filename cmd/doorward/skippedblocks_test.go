@@ -57,7 +57,7 @@ var runElsewhere = []skippedBlocks{
 	{"docs/container.md", "", 3, "deploy/compose/test-standalone"},
 	{"docs/garage.md", "", 4, "e2e/backends/garage_test.go"},
 	{"docs/import.md", "aws s3api get-bucket-policy ", 1, "e2e/backends/migration_test.go"},
-	{"docs/install.md", "", 3, "e2e/install/testdata/production.sh"},
+	{"docs/install.md", "", 4, "e2e/install/testdata/production.sh"},
 	{"docs/integrations.md", "doorward user create vault", 1, "e2e/tools/vault_test.go"},
 	{"docs/integrations.md", "vault ", 2, "e2e/tools/vault_test.go"},
 	{"docs/kubernetes-access.md", "", 3, "e2e/kubernetes/page_test.go, which lists its exceptions"},

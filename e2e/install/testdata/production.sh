@@ -56,10 +56,9 @@ on s3-2 'test -z "$(ss -Hltun | grep -v " 127.0.0.1:")"
 	doorward whoami | grep user/admin
 	sha256sum /etc/doorward/{admin.json,backend.key,backup.*} /var/lib/doorward/encryption.key >keys
 	rm /var/lib/doorward/root.json
-	sed -i "s/ s3.example.org//; s/localhost/& s3.example.org new.example.org/" /etc/hosts
-	doorward tls init --dir ca; cp ca/ca.crt .
-	doorward tls issue --dir ca --kind node --name s3 --host s3.example.org
-	doorward tls issue --dir ca --kind node --name new --host new.example.org'
+	sed -i "s/ s3.example.org//; s/localhost/& s3.example.org new.example.org/" /etc/hosts'
+follow s3-2 install.md 'doorward tls init'
+on s3-2 'doorward tls issue --dir ca --kind node --name new --host new.example.org'
 follow s3-2 install.md 'doorward setup --host'
 on s3-2 '# The node trusts the gateway from its first call on.
 	send() { curl -sSf -o /dev/null --cacert ca.crt --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" --aws-sigv4 "aws:amz:us-east-1:$1" "${@:2}"; }
