@@ -112,11 +112,13 @@ func (s Socket) mode() fs.FileMode {
 // makeFolder makes a folder that everybody can enter, whatever the umask. One that is
 // there stays as it is.
 func makeFolder(path string) error {
-	if err := os.Mkdir(path, 0o755); !errors.Is(err, fs.ErrNotExist) {
-		if errors.Is(err, fs.ErrExist) {
-			return nil
-		}
-		return errors.Join(err, os.Chmod(path, 0o755))
+	switch err := os.Mkdir(path, 0o755); {
+	case err == nil:
+		return os.Chmod(path, 0o755)
+	case errors.Is(err, fs.ErrExist):
+		return nil
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
 	}
 	if err := makeFolder(filepath.Dir(path)); err != nil {
 		return err

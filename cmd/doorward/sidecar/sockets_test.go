@@ -19,11 +19,11 @@ func TestASocketThatCannotBeOpenedIsNamedByItsSetting(t *testing.T) {
 		t.Fatal(err)
 	}
 	for setting, s := range map[string]config.Sidecar{
-		"socket":           {Socket: file + "/s"},
-		"versitygw_socket": {Gateway: file + "/s"},
+		"socket":           {Socket: file + "/folder/s"},
+		"versitygw_socket": {Gateway: file + "/folder/s"},
 	} {
 		_, err := takeSockets(&s, nil, Process{Log: slog.New(slog.DiscardHandler)})
-		if err == nil || !strings.HasPrefix(err.Error(), "setting "+setting+": ") {
+		if err == nil || !strings.HasPrefix(err.Error(), "setting "+setting+": ") || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s: %v", setting, err)
 		}
 	}
