@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/doorward/doorward/authz/s3"
+	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/protocol"
@@ -68,7 +70,7 @@ func (x *exchange) copySize() (uint64, error) {
 	case response.Status == http.StatusNotFound:
 		return 0, nil
 	case response.Status >= 500 || response.Status == http.StatusTooManyRequests:
-		return 0, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report the size of the copy source. Please try again.")
+		return 0, confine.NewQueryError("the size of the copy source", s3.OpHeadObject, response.Status)
 	case response.Status != http.StatusOK || unknown != nil: // if the copy succeeded anyway, it would not be counted
 		return 0, newS3Error("InvalidRequest", http.StatusBadRequest, "The bucket has a quota, and the S3 server did not report the size of the copy source. If the source is encrypted, check the encryption key.")
 	}
