@@ -56,6 +56,7 @@ func Explain(c *call.Call, in *v1.Question) (*v1.Explanation, error) {
 		return nil, err
 	}
 	x := answerTo(c, who, asked)
+	reconsiderConnection(c, x, who, asked)
 	x.Credential = entity.DescribeCredential(c, who)
 	if x.Fault != "" {
 		denyRejected(x, who)
@@ -66,7 +67,7 @@ func Explain(c *call.Call, in *v1.Question) (*v1.Explanation, error) {
 	if x.Effect == authz.Deny.String() && len(in.Unknown) == 0 {
 		missing := findSessionFacts(who, policies, *r, *asked)
 		if in.Role != "" {
-			missing = append(missing, findAllowingGroups(c, who.Role, policies, r)...)
+			missing = append(missing, findAllowingGroups(c, who.Role, policies, r, asked)...)
 		}
 		if len(missing) > 0 {
 			x.Explanation = leaveOpen(x.Explanation, missing...)
@@ -76,6 +77,19 @@ func Explain(c *call.Call, in *v1.Question) (*v1.Explanation, error) {
 		x.PolicyType = policyTypes[x.Decision.Layer]
 	}
 	return x, nil
+}
+
+// reconsiderConnection corrects a denial that results from an omitted address or transport. Real requests have both.
+func reconsiderConnection(c *call.Call, x *v1.Explanation, who *authz.Identity, in *v1.Inquiry) {
+	if x.Effect != authz.Deny.String() || x.Fault != "" {
+		return
+	}
+	policies, r, hidden := prepareRequest(c, who, in)
+	if open := explainRequest(c, policies, r, hidden, findUnknownOrConnection(in)); open.Effect == authz.Need.String() {
+		x.Explanation = leaveOpen(x.Explanation, open.Missing...) // its layers show the values that the policies expect
+	} else if x.Explicit {
+		x.Explanation = open // names a cause that holds for every connection
+	}
 }
 
 // findExplained is subject for a question that can also name a group.
@@ -100,13 +114,13 @@ func findExplained(c *call.Call, in *v1.Question) (who *authz.Identity, at call.
 func findSessionFacts(who *authz.Identity, policies authz.Policies, r authz.Request, in v1.Inquiry) (missing []string) {
 	if access.HasSessionTags(who) {
 		in.Unknown = []string{v1.UnknownSession}
-		missing = authz.ExplainPartial(policies, &r, findUnknown(&in)).Missing
+		missing = authz.ExplainPartial(policies, &r, findUnknownOrConnection(&in)).Missing
 	}
 	if policies.Resource == nil {
 		return missing
 	}
 	for _, r.Principal = range access.FindSessions(who, access.ScopeOf(policy.Resource, policies.Resource.Document).Sessions) {
-		if authz.ExplainPartial(policies, &r, findUnknown(&in)).Decision.Effect != authz.Deny {
+		if authz.ExplainPartial(policies, &r, findUnknownOrConnection(&in)).Decision.Effect != authz.Deny {
 			missing = append(missing, "whether the caller is "+string(r.Principal.ARN))
 		}
 	}
@@ -115,12 +129,13 @@ func findSessionFacts(who *authz.Identity, policies authz.Policies, r authz.Requ
 
 // findAllowingGroups returns a fact if a mapped group would allow a denied request in a session of the role. It names no group,
 // because the caller may lack the permission to inspect groups.
-func findAllowingGroups(c *call.Call, role *iam.Role, policies authz.Policies, r *authz.Request) []string {
-	own := policies.Identity
+func findAllowingGroups(c *call.Call, role *iam.Role, policies authz.Policies, r *authz.Request, in *v1.Inquiry) []string {
+	own, reader := policies.Identity, authz.NewReader()
+	reader.Open = findUnknownOrConnection(in)
 	for _, mapped := range c.View.MappingsOf(role) {
 		if g, ok := c.View.Group(role.Account, mapped.Group); ok {
 			policies.Identity = slices.Concat(own, entity.PoliciesOfGroup(c, entity.OfGroup(g)).At(c.Now))
-			if authz.ReferenceBy(c.Node.Document, policies, r).Effect != authz.Deny {
+			if reader.Read(policies).Weigh(r).Effect != authz.Deny {
 				return []string{"the mapped groups of the SSO user"}
 			}
 		}

@@ -23,6 +23,8 @@ var sessionKeys = []policy.Key{
 	policy.UserID, policy.RoleSessionName, policy.TokenIssueTime, policy.MultiFactorAuthPresent, policy.FederatedProvider, policy.SourceIdentity,
 }
 
+var connectionKeys = []policy.Key{policy.SourceIP, policy.SecureTransport, policy.S3TLSVersion}
+
 // groupOf returns the group of a condition key for [v1.Inquiry.Unknown], or "".
 func groupOf(name string) string {
 	key, isInTable := policy.KeyOf(name)
@@ -42,12 +44,28 @@ func findUnknown(in *v1.Inquiry) func(key string) bool {
 		return nil
 	}
 	return func(key string) bool {
-		family, _, isTag := policy.TagOf(key)
-		for name := range in.Context {
-			if name == key || strings.EqualFold(name, key) && (!isTag || family.FoldsCase()) {
-				return false
-			}
-		}
-		return slices.Contains(in.Unknown, groupOf(key)) && s3.Carries(in.Action, key)
+		return !isGiven(in, key) && slices.Contains(in.Unknown, groupOf(key)) && s3.Carries(in.Action, key)
 	}
+}
+
+// findUnknownOrConnection is findUnknown, but also leaves the address and the transport unknown unless the query gives them.
+func findUnknownOrConnection(in *v1.Inquiry) func(key string) bool {
+	isUnknown := findUnknown(in)
+	return func(name string) bool {
+		if key, ok := policy.KeyOf(name); ok && slices.Contains(connectionKeys, key) {
+			return !isGiven(in, name)
+		}
+		return isUnknown != nil && isUnknown(name)
+	}
+}
+
+// isGiven reports whether a query has a value for a condition key.
+func isGiven(in *v1.Inquiry, key string) bool {
+	family, _, isTag := policy.TagOf(key)
+	for name := range in.Context {
+		if name == key || strings.EqualFold(name, key) && (!isTag || family.FoldsCase()) {
+			return true
+		}
+	}
+	return false
 }
