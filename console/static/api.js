@@ -176,8 +176,11 @@ export function v1(method, path, { parameters = {}, body, by, seen } = {}) {
 export const bucketPolicy = async (method, bucket, body = "", seen = undefined, headers = {}) => call({ service: "s3", method, path: "/" + segment(bucket), query: "policy=", body, changes: method !== "GET" },
   { ...headers, "content-type": "application/json", "x-amz-content-sha256": await digest(body) }, (text, ok) => (ok ? { text } : readXML(text, ok)), undefined, seen);
 
+// decide returns the effect of a request by the caller: ALLOW, DENY, or NEED if it depends on a fact such as the address.
+export const decide = async (action, resource, context) => (await v1("POST", ["caller", "explain"], { body: { action, resource, context } })).effect;
+
 // mayCall asks the store whether the caller may do something, before it is tried: what is refused stands in a list that people read.
-export const mayCall = async (action, resource, context) => (await v1("POST", ["caller", "explain"], { body: { action, resource, context } })).effect !== "DENY";
+export const mayCall = async (action, resource, context) => await decide(action, resource, context) !== "DENY";
 
 // mayAsk asks the same of an action of IAM on the caller itself.
 export const mayAsk = async (action) => may(action) || might(action) && mayCall(action, who.arn);

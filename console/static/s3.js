@@ -1,7 +1,7 @@
 // Calls of the S3 server, which the browser sends there itself. It is another origin than the console, since anybody may have
 // written what objects hold: nothing of it runs here.
 
-import { mayCall, now, parse, Refusal, renewed, who } from "./api.js";
+import { decide, mayCall, now, parse, Refusal, renewed, who } from "./api.js";
 import { encode, escape, flag, presign, signS3 } from "./sign.js";
 
 export const pathOf = (bucket, key = "") => {
@@ -69,13 +69,20 @@ export async function s3(method, bucket, key, { parameters = {}, headers = {}, b
 const inside = (element, name) => [...element.children].filter((child) => child.localName === name);
 const textIn = (element, name) => inside(element, name)[0]?.textContent;
 
-// mayList asks the same of the names that begin alike in a bucket.
-export const mayList = (bucket, prefix, delimiter) => mayCall("s3:ListBucket", "arn:aws:s3:::" + bucket, { "s3:prefix": [prefix], "s3:delimiter": [delimiter] });
+// unlessDenied returns the response of a request, or undefined if the request is denied.
+const unlessDenied = (request) => request.catch((error) => (error.code === "AccessDenied" ? undefined : Promise.reject(error)));
+
+// mayList reports whether the caller is allowed to list a prefix. Only the gateway can decide what depends on the connection.
+export async function mayList(bucket, prefix, delimiter) {
+  const effect = await decide("s3:ListBucket", "arn:aws:s3:::" + bucket, { "s3:prefix": [prefix], "s3:delimiter": [delimiter] });
+  if (effect !== "NEED") return effect === "ALLOW";
+  return !!await unlessDenied(s3("GET", bucket, "", { parameters: { "list-type": 2, "max-keys": 1, "encoding-type": "url", prefix, delimiter } }));
+}
 
 // ownBuckets are those that the S3 server shows to the caller. Whoever has access to single buckets may not ask for a list.
 export async function ownBuckets() {
-  if (!await mayCall("s3:ListAllMyBuckets", "*")) return [];
-  const answer = await s3("GET");
+  const answer = await mayCall("s3:ListAllMyBuckets", "*") && await unlessDenied(s3("GET"));
+  if (!answer) return [];
   const root = parse(answer.responseText);
   return [...root.querySelectorAll("Bucket")].map((bucket) => ({ name: textIn(bucket, "Name"), created: textIn(bucket, "CreationDate") }));
 }

@@ -136,7 +136,8 @@ export async function copyObject(source, head, target, options = {}) {
 async function tagsToCopy(source, { headers }) {
   if (Number(headers["x-amz-tagging-count"]) > 0) return getTags(source);
   if (!await mayCall("s3:GetObjectTagging", `arn:aws:s3:::${source.bucket}/${source.key}`)) return [];
-  return getTags(source).catch((error) => (error.status === 501 ? [] : Promise.reject(error)));
+  return getTags(source)
+    .catch((error) => (error.status === 501 || error.code === "AccessDenied" ? [] : Promise.reject(error)));
 }
 
 /** @type {(options: CopyOptions) => Record<string, string>} */
