@@ -47,6 +47,9 @@ func ChangePassword(c *call.Call) (any, error) {
 			return nil, iam.Errorf(iam.AccessDenied, "The old password was incorrect.")
 		})
 	}
+	if onlyResetsAge(c, key.ID, c.Form["NewPassword"]) {
+		return nil, iam.Errorf(iam.ValidationError, "The new password must differ from the old one, because the setting key_max_age limits the age of secrets.")
+	}
 	changed, err := newPasswordKey(c, u.Ref(), c.Form["NewPassword"])
 	if err != nil {
 		return nil, err
