@@ -12,6 +12,8 @@ const (
 	ReasonIfMatchUnsupported Reason = "IfMatchUnsupported"
 	ReasonIndexNotReached    Reason = "IndexNotReached"   // a sidecar did not receive the requested index in time
 	ReasonLastAdministrator  Reason = "LastAdministrator" // the change would lock out the last administrator, or the root user
+	ReasonMaxSession         Reason = "MaxSession"        // the duration exceeds the setting max_session
+	ReasonNoSelfAssume       Reason = "NoSelfAssume"      // the setting self_assume is false
 	ReasonNoSuchAccount      Reason = "NoSuchAccount"
 	ReasonNoSuchGroup        Reason = "NoSuchGroup"
 	ReasonNoSuchRole         Reason = "NoSuchRole"

@@ -132,6 +132,9 @@ func (a *app) hintFor(cmd *cobra.Command, err error) string {
 		return hint
 	}
 	if refused, ok := errors.AsType[*client.Error](err); ok {
+		if hint := settingHints[refused.Reason]; hint != "" {
+			return hint
+		}
 		if hint := a.adviseServiceAccounts(cmd, refused); hint != "" {
 			return hint
 		}
@@ -177,6 +180,12 @@ func (a *app) hintFor(cmd *cobra.Command, err error) string {
 		return a.otherAddress()
 	}
 	return ""
+}
+
+// settingHints are the hints for errors that a setting of the store causes, and that no permission prevents.
+var settingHints = map[iam.Reason]string{
+	iam.ReasonMaxSession:   "Request a shorter session. Only the operator can raise max_session, which also limits roles.",
+	iam.ReasonNoSelfAssume: "Name a role with --role, or use the access key itself. Only the operator can change self_assume.",
 }
 
 // describeClockSkew returns the hint for a signature whose time the node rejects. date is that of the node's response.
