@@ -6,7 +6,8 @@ import (
 
 var (
 	ListSessions = Call[None, Sessions]{list("GET /v1/sessions", "doorward:ListSessions",
-		"list the sessions of `?user=` or `?role=`, or all; accepts `search`, which also matches user and role when listing all sessions", OfUser, OfRole)}
+		"list the sessions of `?user=` or `?role=`, or all; a user's own sessions are followed by the user's sessions in the roles of any account; "+
+			"accepts `search`, which also matches user and role when listing all sessions", OfUser, OfRole)}
 	RevokeSession = Call[None, Done]{route("DELETE /v1/sessions/{key}", "doorward:RevokeSessions",
 		"revoke one session", AccessKeyID)}
 	RevokeSessions = Call[SessionsToRevoke, Done]{route("POST /v1/sessions/revoke", "doorward:RevokeSessions",

@@ -1,9 +1,18 @@
 // The temporary credentials of a user or role.
 
-import { list, might, v1 } from "../api.js";
+import { list, might, v1, who } from "../api.js";
 import { finder } from "../finder.js";
 import { risky } from "../form.js";
 import { code, note, section, when } from "../view.js";
+
+/**
+ * A session in the role of another account can be revoked only together with the user's other sessions.
+ * @param {Record<string, any>} session
+ */
+const isInAccount = ({ parent }) => parent.split(":")[4] === who.account;
+
+/** @param {Record<string, any>} s */
+const roleOf = (s) => note(`Role ${isInAccount(s) ? s.parent.split("/").pop() : s.parent}`);
 
 /**
  * sessions are those of whose, such as { user: "alice" }.
@@ -21,8 +30,9 @@ export const sessions = (whose) => section("Sessions", async (again) => {
     name: (s) => s.access_key_id,
     empty: "None.",
     cells: (s) => [
-      code(s.access_key_id), s.name || s.kind, when(s.issued), when(s.expires),
-      might("doorward:RevokeSessions") && risky(
+      code(s.access_key_id), [s.name || s.kind, whose.user && s.kind === "role" && roleOf(s)],
+      when(s.issued), when(s.expires),
+      might("doorward:RevokeSessions") && isInAccount(s) && risky(
         "Revoke",
         `the session ${s.access_key_id}`,
         "The session stops working immediately.",
