@@ -294,6 +294,14 @@ func (a *app) say(format string, args ...any) {
 	fmt.Fprintln(a.Err, a.withTargetFlags(fmt.Sprintf(format, values(args)...)))
 }
 
+// releaseMessages prints the messages that [app.holdMessages] has withheld, and sends further messages to the same stream.
+func (a *app) releaseMessages(to io.Writer) {
+	if a.heldMessages != nil {
+		a.Err = to
+		fmt.Fprint(a.Err, a.heldMessages)
+	}
+}
+
 // complain prints an error on standard error. One that consists of several has a line for
 // each, indented, so that no part passes for a message of its own.
 func (a *app) complain(err error) {
