@@ -147,16 +147,14 @@ func TestTheSameSecretDoesNotConfirmAGuess(t *testing.T) {
 	w.mustJSON(w.root, "POST", "/v1/users", `{"name":"boss","secret_key":"Correct-Horse-7"}`)
 	w.must(w.root, "PutUserPolicy", "UserName", "boss", "PolicyName", "p", "PolicyDocument", allow("*", "*"))
 	w.changeSettings(`{"key_max_age":3600}`)
-	for i, policies := range [][]string{
-		{allow("iam:CreateAccessKey", "*")}, {allow("iam:UpdateAccessKey", "*")}, {allow("iam:*", "*"), deny("iam:UpdateAccessKey", "*")},
-	} {
-		guesser := w.user(fmt.Sprint("guesser", i), policies...)
-		right := w.json(guesser, "PUT", "/v1/users/boss/secret-key", `{"secret_key":"Correct-Horse-7"}`)
-		wrong := w.json(guesser, "PUT", "/v1/users/boss/secret-key", `{"secret_key":"Wrong-Horse-7"}`)
-		if right.status != wrong.status || right.message != wrong.message {
-			t.Errorf("%s: a right guess gets %d %s, a wrong guess %d %s", policies, right.status, right.message, wrong.status, wrong.message)
+	// The route admits this key, but the guard keeps it from setting a secret that outlasts it.
+	made := w.mustJSON(w.root, "POST", "/v1/users/boss/access-keys", fmt.Sprintf(`{"expires":%q}`, w.now().Add(time.Minute).Format(time.RFC3339)))
+	temporary := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}
+	for _, guess := range []string{"Wrong-Horse-7", "Correct-Horse-7"} {
+		got := w.json(temporary, "PUT", "/v1/users/boss/secret-key", fmt.Sprintf(`{"secret_key":%q}`, guess))
+		if got.status != 403 || strings.Contains(fmt.Sprint(got.header), "unchanged") {
+			t.Errorf("the guess %s gets %d %s, with the headers %v", guess, got.status, got.body, got.header)
 		}
-		w.mustJSON(w.root, "PUT", "/v1/users/boss/secret-key", `{"secret_key":"Correct-Horse-7"}`)
 	}
 }
 
