@@ -21,7 +21,6 @@ func ListAllKeys(c *call.Call) (*v1.AllAccessKeys, error) {
 	for _, k := range shown {
 		x := v1.OwnedKey{Kind: kindOfKey(c, k), AccessKey: *KeyAnswer(c, k)}
 		x.User = keyUser(c, k)
-		x.FixedExpires = findFixedExpiration(c, k)
 		answer.Keys = append(answer.Keys, x)
 	}
 	return answer, err
