@@ -180,7 +180,7 @@ func (k *Keys) certify(ctx context.Context, authority *pki.Authority, name strin
 	if held == nil {
 		return k.create(ctx, NewSecret(name+"-tls", tlsType, data))
 	}
-	setEntries(held, data)
+	SetEntries(held, data)
 	if _, err := k.Secrets.Update(ctx, held, meta.UpdateOptions{}); err != nil {
 		return fmt.Errorf("update Secret %s-tls: %w", name, err)
 	}

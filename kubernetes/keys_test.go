@@ -19,7 +19,7 @@ func connect(t *testing.T) dynamic.Interface {
 	t.Helper()
 	server := httptest.NewServer(&apitest.Server{})
 	t.Cleanup(server.Close)
-	client, err := dynamic.NewForConfig(&rest.Config{Host: server.URL, QPS: -1})
+	client, err := NewClient(rest.Config{Host: server.URL})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ func Repeat(ctx context.Context, interval time.Duration, do func() error, log *s
 	retry := first
 	for {
 		pause := interval
-		if err := do(); err != nil {
+		if err := do(); err != nil && ctx.Err() == nil {
 			log.Error("cannot create or renew a Secret, trying again", "error", err)
 			pause, retry = retry, min(2*retry, last)
 		} else {

@@ -29,16 +29,23 @@ func NewSecret(name, kind string, data map[string][]byte) *unstructured.Unstruct
 		"apiVersion": "v1", "kind": "Secret", "type": kind,
 		"metadata": map[string]any{"name": name, "labels": map[string]any{managedBy: manager}},
 	}}
-	setEntries(s, data)
+	SetEntries(s, data)
 	return s
 }
 
-func setEntries(s *unstructured.Unstructured, data map[string][]byte) {
-	entries := make(map[string]any, len(data))
-	for name, value := range data {
-		entries[name] = base64.StdEncoding.EncodeToString(value)
+// SetEntries sets entries of a Secret, keeps its other entries, and reports whether that has changed the Secret.
+func SetEntries(s *unstructured.Unstructured, data map[string][]byte) (changed bool) {
+	entries, exists := s.Object["data"].(map[string]any)
+	if !exists {
+		entries = map[string]any{}
+		s.Object["data"] = entries
 	}
-	s.Object["data"] = entries
+	for name, value := range data {
+		text := base64.StdEncoding.EncodeToString(value)
+		changed = changed || entries[name] != text
+		entries[name] = text
+	}
+	return changed
 }
 
 // Entry returns one entry of a Secret, nil if there is none.

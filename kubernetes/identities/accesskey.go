@@ -21,11 +21,13 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/kubernetes"
 )
 
 // Overlap is how long a key stays valid after it was replaced in the Secret.
 const Overlap = 24 * time.Hour
+
+// renewBefore is how long before key_max_age expires a key it is replaced. An hour's delay still leaves the whole overlap.
+const renewBefore = Overlap + time.Hour
 
 // shortestRotation leaves a day for programs to read the new key.
 const shortestRotation = 2 * Overlap
@@ -112,68 +114,78 @@ func verdictOf(err error) verdict {
 	return verdict{"Failed", err.Error()}
 }
 
-// keepKeys reconciles the key and Secret of each AccessKey. It returns the time of the next rotation.
-func (n *Namespace) keepKeys(ctx context.Context, store *client.Client, objects []*unstructured.Unstructured, keys map[types.UID][]*v1.OwnedKey, refused verdicts, now time.Time) (next time.Time) {
-	next = now.Add(time.Hour)
+// keepKeys reconciles the key and Secret of each AccessKey.
+func (n *Namespace) keepKeys(ctx context.Context, store *client.Client, objects []*unstructured.Unstructured, keys map[types.UID][]*v1.OwnedKey, refused verdicts, now time.Time) {
 	for _, o := range objects {
 		name := "accesskey/" + o.GetName()
 		if _, out := refused[name]; out {
 			continue
 		}
-		again, err := n.keepKey(ctx, store, o, keys[o.GetUID()], refused, now)
-		if err != nil {
+		if err := n.keepKey(ctx, store, o, keys[o.GetUID()], refused, now); err != nil {
 			refused[name] = verdictOf(err)
-			continue
 		}
-		next = earlier(next, again)
 	}
-	return next
 }
 
-// keepKey creates a key if the Secret has no key that exists in the store, if rotation is due, or if the key expires and
-// the resource no longer does. Only the key in the Secret follows a later expiration of the resource.
-func (n *Namespace) keepKey(ctx context.Context, store *client.Client, o *unstructured.Unstructured, keys []*v1.OwnedKey, refused verdicts, now time.Time) (next time.Time, err error) {
+// keepKey updates the Secret. It creates a key if the Secret has no key that exists in the store, or if that key needs
+// replacement. Only the key in the Secret follows a later expiration of the resource.
+func (n *Namespace) keepKey(ctx context.Context, store *client.Client, o *unstructured.Unstructured, keys []*v1.OwnedKey, refused verdicts, now time.Time) error {
 	spec, err := specOf[accessKeySpec](o)
 	if err != nil {
-		return now, err
+		return err
 	}
-	every := spec.RotateEvery.Duration
-	if every != 0 && every < shortestRotation {
-		return now, fmt.Errorf("spec.rotateEvery is %s: want %s or more, because a key works for %s after it was replaced", every, shortestRotation, Overlap)
+	if every := spec.RotateEvery.Duration; every != 0 && every < shortestRotation {
+		return fmt.Errorf("spec.rotateEvery is %s: want %s or more, because a key works for %s after it was replaced", every, shortestRotation, Overlap)
 	}
 	user := spec.User
 	if user == "" {
 		user = ownUser(o.GetName())
 	} else if err := n.has(ctx, user, refused); err != nil {
-		return now, err
+		return err
 	}
 	secret, err := n.ownSecret(ctx, o, spec.SecretName)
 	if err != nil {
-		return now, err
+		return err
 	}
-	next = now.Add(time.Hour)
-	if i := secret.indexIn(keys); i >= 0 {
+	if i := indexOfKey(keys, secret); i >= 0 {
 		if err := expire(ctx, store, spec.Expires, keys[i:i+1], now); err != nil {
-			return now, err
+			return err
 		}
-		key := keys[i]
-		made, _ := time.Parse(time.RFC3339, key.Created)
-		switch {
+		switch key := keys[i]; {
 		case key.Quarantined:
-			return now, fmt.Errorf("the access key %s is quarantined, because it may have leaked: delete it to get a new key", key.ID)
+			return fmt.Errorf("the access key %s is quarantined, because it may have leaked: delete it to get a new key", key.ID)
 		case key.Status != iam.Active.String(): // a new key would bypass the disabling
-			return now, fmt.Errorf("the access key %s was disabled: enable it, or delete it to get a new key", key.ID)
-		case spec.Expires == "" && key.Expires != "":
-		case every == 0:
-			return next, nil
-		case now.Before(made.Add(every)):
-			return earlier(next, made.Add(every)), nil
+			return fmt.Errorf("the access key %s was disabled: enable it, or delete it to get a new key", key.ID)
+		case !spec.needsReplacement(key, now):
+			return n.write(ctx, secret, n.settingsOf(&spec))
 		}
+	} else { // the resource may have changed from a bucket to a user
+		unstructured.RemoveNestedField(secret.Object, "data", "BUCKET_NAME")
+	}
+	keys, err = deleteExpired(ctx, store, keys, now)
+	if err != nil {
+		return err
 	}
 	if err := n.replace(ctx, store, o, &spec, user, secret); err != nil {
-		return now, err
+		return err
 	}
-	return next, retire(ctx, store, keys, now.Add(Overlap), now)
+	return retire(ctx, store, keys, now.Add(Overlap), now)
+}
+
+// needsReplacement reports whether rotation is due, the setting key_max_age expires the key soon, or the key has an expiration
+// of its own and the resource does not.
+func (s *accessKeySpec) needsReplacement(key *v1.OwnedKey, now time.Time) bool {
+	created, _ := time.Parse(time.RFC3339, key.Created)
+	age := now.Sub(created)
+	if every := s.RotateEvery.Duration; every != 0 && age >= every {
+		return true
+	}
+	if key.FixedExpires == nil {
+		return s.Expires == "" && key.Expires != ""
+	}
+	expires, _ := time.Parse(time.RFC3339, key.Expires)
+	lifetime := expires.Sub(created)
+	return age >= max(lifetime-renewBefore, lifetime/2)
 }
 
 // expire sets the resource's expiration on existing keys. If that time has passed it deletes the keys, because the store
@@ -190,7 +202,7 @@ func expire(ctx context.Context, store *client.Client, at string, keys []*v1.Own
 	for _, key := range keys {
 		if !now.Before(end) {
 			_, err = store.DeleteAccessKey(ctx, key.User, key.ID)
-		} else if has, _ := time.Parse(time.RFC3339, key.Expires); !has.Equal(end) {
+		} else if has, _ := time.Parse(time.RFC3339, ownExpiration(key)); has.Unix() != end.Unix() { // the store reports whole seconds
 			err = setExpiration(ctx, store, key, at)
 		}
 		failed = errors.Join(failed, err)
@@ -206,32 +218,28 @@ func expire(ctx context.Context, store *client.Client, at string, keys []*v1.Own
 
 // setExpiration changes the expiration in the store, and in key, so that later steps do not extend it.
 func setExpiration(ctx context.Context, store *client.Client, key *v1.OwnedKey, at string) error {
-	_, err := client.Change(ctx, store, v1.UpdateAccessKey, v1.AccessKeyChange{Expires: v1.Until(at)}, v1.UserName.Is(key.User), v1.AccessKeyID.Is(string(key.ID)))
+	changed, _, err := client.Do(ctx, store, v1.UpdateAccessKey, v1.AccessKeyChange{Expires: v1.Until(at)}, v1.UserName.Is(key.User), v1.AccessKeyID.Is(string(key.ID)))
 	if err == nil {
-		key.Expires = at
+		key.AccessKey = changed
 	}
 	return err
 }
 
 // replace creates a key and writes it to the Secret.
-func (n *Namespace) replace(ctx context.Context, store *client.Client, o *unstructured.Unstructured, spec *accessKeySpec, user string, there held) error {
-	id, secret := n.prefixOf(o)+rand.Text()[:8], rand.Text()+rand.Text()
-	if _, _, err := client.Do(ctx, store, v1.CreateAccessKey, v1.NewAccessKey{ID: id, Secret: secret, Expires: v1.TimeOf(spec.Expires)}, v1.UserName.Is(user)); err != nil {
+func (n *Namespace) replace(ctx context.Context, store *client.Client, o *unstructured.Unstructured, spec *accessKeySpec, user string, secret *unstructured.Unstructured) error {
+	id, key := n.prefixOf(o)+rand.Text()[:8], rand.Text()+rand.Text()
+	if _, _, err := client.Do(ctx, store, v1.CreateAccessKey, v1.NewAccessKey{ID: id, Secret: key, Expires: v1.TimeOf(spec.Expires)}, v1.UserName.Is(user)); err != nil {
 		return err
 	}
-	err := n.write(ctx, o, spec, id, secret, there)
+	entries := n.settingsOf(spec)
+	entries[idEntry] = []byte(id)
+	entries["AWS_SECRET_ACCESS_KEY"] = []byte(key)
+	err := n.write(ctx, secret, entries)
 	if err != nil {
 		_, deleted := store.DeleteAccessKey(ctx, user, iam.AccessKeyID(id))
 		err = errors.Join(err, deleted)
 	}
 	return err
-}
-
-func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
 }
 
 // has rejects users that are not resources of the namespace. A key for such a user would expose permissions that were
@@ -240,56 +248,6 @@ func (n *Namespace) has(ctx context.Context, user string, refused verdicts) erro
 	_, err := n.API.Resource(resource("users")).Namespace(n.Name).Get(ctx, user, meta.GetOptions{})
 	if _, out := refused["user/"+user]; out || apierrors.IsNotFound(err) {
 		return fmt.Errorf("spec.user is %s, and there is no User %s in this namespace that is ready", user, user)
-	}
-	return err
-}
-
-// held is the state of an AccessKey's Secret. Version is empty if the Secret does not exist yet.
-type held struct{ Version, ID string }
-
-// indexIn returns the position of the Secret's key, or -1.
-func (h held) indexIn(keys []*v1.OwnedKey) int {
-	return slices.IndexFunc(keys, func(key *v1.OwnedKey) bool { return string(key.ID) == h.ID })
-}
-
-// ownSecret returns the Secret of an AccessKey. A Secret with another owner is neither read nor written.
-func (n *Namespace) ownSecret(ctx context.Context, o *unstructured.Unstructured, name string) (held, error) {
-	name = cmp.Or(name, o.GetName())
-	found, err := kubernetes.Secrets(n.API, n.Name).Get(ctx, name, meta.GetOptions{})
-	if apierrors.IsNotFound(err) {
-		return held{}, nil
-	}
-	if err != nil {
-		return held{}, err
-	}
-	if owner := meta.GetControllerOf(found); owner == nil || owner.UID != o.GetUID() {
-		return held{}, fmt.Errorf("the Secret %s exists and does not belong to this AccessKey: name another in spec.secretName", name)
-	}
-	return held{found.GetResourceVersion(), string(kubernetes.Entry(found, "AWS_ACCESS_KEY_ID"))}, nil
-}
-
-// write stores a key in the Secret, with the other variables that SDKs read.
-func (n *Namespace) write(ctx context.Context, o *unstructured.Unstructured, spec *accessKeySpec, id, key string, there held) error {
-	name := cmp.Or(spec.SecretName, o.GetName())
-	data := map[string][]byte{
-		"AWS_ACCESS_KEY_ID": []byte(id), "AWS_SECRET_ACCESS_KEY": []byte(key),
-		"AWS_REGION": []byte(n.Region), "AWS_DEFAULT_REGION": []byte(n.Region),
-	}
-	if n.S3 != "" {
-		data["AWS_ENDPOINT_URL_S3"] = []byte(n.S3)
-	}
-	if spec.Bucket != "" {
-		data["BUCKET_NAME"] = []byte(spec.Bucket)
-	}
-	secret := kubernetes.NewSecret(name, "Opaque", data)
-	secret.SetOwnerReferences([]meta.OwnerReference{{APIVersion: Group + "/" + Version, Kind: "AccessKey", Name: o.GetName(), UID: o.GetUID(), Controller: new(true)}})
-	secrets := kubernetes.Secrets(n.API, n.Name)
-	var err error
-	if there.Version == "" {
-		_, err = secrets.Create(ctx, secret, meta.CreateOptions{})
-	} else {
-		secret.SetResourceVersion(there.Version) // the update fails if the Secret was changed concurrently
-		_, err = secrets.Update(ctx, secret, meta.UpdateOptions{})
 	}
 	return err
 }

@@ -55,7 +55,7 @@ func (w *world) connect(api http.Handler) dynamic.Interface {
 	w.Helper()
 	server := httptest.NewServer(api)
 	w.Cleanup(server.Close)
-	client, err := dynamic.NewForConfig(&rest.Config{Host: server.URL, QPS: -1})
+	client, err := kubernetes.NewClient(rest.Config{Host: server.URL})
 	if err != nil {
 		w.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/dynamic"
 
 	"github.com/doorward/doorward/api/client"
@@ -47,8 +48,8 @@ const (
 type verdicts map[string]verdict
 
 // Apply reconciles the account with the resources of the namespace, and updates the status of each resource. It returns the
-// resource versions to watch from, and the deadline for the next call, when a key must be rotated or removed. The identities
-// of a deleted namespace are deleted, even if a new namespace has the same name.
+// resource versions to watch from, and the deadline for the next call. The identities of a deleted namespace are deleted, even
+// if a new namespace has the same name.
 func (n *Namespace) Apply(ctx context.Context, now time.Time) (versions map[string]string, next time.Time, err error) {
 	namespace, err := n.living(ctx)
 	if err != nil {
@@ -85,13 +86,14 @@ func (n *Namespace) keep(ctx context.Context, store *client.Client, all resource
 	keys, err := n.endKeys(ctx, store, all["accesskeys"], refused, now)
 	applied := n.apply(ctx, store, all, refused)
 	n.reduce(ctx, store, all, refused, applied != nil)
-	next = n.retireKeys(ctx, store, all["accesskeys"], keys, refused, now)
+	n.retireKeys(ctx, store, all["accesskeys"], keys, refused, now)
 	if applied != nil || keys == nil {
 		return now, errors.Join(err, applied)
 	}
-	next = earlier(next, n.keepKeys(ctx, store, all["accesskeys"], keys, refused, now))
+	n.keepKeys(ctx, store, all["accesskeys"], keys, refused, now)
+	next = now.Add(resync)
 	for name, v := range refused {
-		next = earlier(next, now.Add(lastRetry))
+		next = now.Add(lastRetry)
 		if v.reason == needed {
 			n.Log.Warn("identity of a deleted resource still exists, trying again", "namespace", n.Name, "identity", name, "reason", v.message)
 		}
@@ -186,7 +188,8 @@ func kept(name string) string {
 // singular maps resource names to the kinds in plans.
 var singular = map[string]string{"policies": "policy", "groups": "group", "roles": "role", "users": "user", "accesskeys": "accesskey"}
 
-// tell updates the Ready condition of each resource whose condition has changed.
+// tell updates the status of each resource whose status has changed. Helm and Flux read the observedGeneration of the status, and
+// kubectl that of the condition.
 func (n *Namespace) tell(ctx context.Context, all resources, refused verdicts, failed error, now time.Time) error {
 	for plural, objects := range all {
 		for _, o := range objects {
@@ -197,11 +200,12 @@ func (n *Namespace) tell(ctx context.Context, all resources, refused verdicts, f
 				ready["status"], ready["reason"], ready["message"] = "False", "Failed", failed.Error()
 			}
 			had := readyOf(o.Object)
-			if same(had, ready) {
+			observed, _, _ := unstructured.NestedInt64(o.Object, "status", "observedGeneration")
+			if observed == o.GetGeneration() && same(had, ready) {
 				continue
 			}
 			ready["lastTransitionTime"] = transition(had, ready, now)
-			o.Object["status"] = map[string]any{"conditions": []any{ready}}
+			o.Object["status"] = map[string]any{"conditions": []any{ready}, "observedGeneration": o.GetGeneration()}
 			_, err := n.API.Resource(resource(plural)).Namespace(n.Name).UpdateStatus(ctx, o, meta.UpdateOptions{})
 			if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
 				continue // changed concurrently; the watch reports that

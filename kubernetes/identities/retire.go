@@ -15,9 +15,8 @@ import (
 )
 
 // retireKeys limits the replaced keys of each AccessKey to the overlap, even if the resource is rejected or its current key is
-// disabled. It removes the keys that it deletes from keys, and returns the time of the next deletion.
-func (n *Namespace) retireKeys(ctx context.Context, store *client.Client, objects []*unstructured.Unstructured, keys map[types.UID][]*v1.OwnedKey, refused verdicts, now time.Time) (next time.Time) {
-	next = now.Add(time.Hour)
+// disabled. It removes the keys that it deletes from keys.
+func (n *Namespace) retireKeys(ctx context.Context, store *client.Client, objects []*unstructured.Unstructured, keys map[types.UID][]*v1.OwnedKey, refused verdicts, now time.Time) {
 	for _, o := range objects {
 		own := keys[o.GetUID()]
 		if len(own) < 2 {
@@ -33,13 +32,10 @@ func (n *Namespace) retireKeys(ctx context.Context, store *client.Client, object
 		case err != nil:
 			name := "accesskey/" + o.GetName()
 			refused[name] = cmp.Or(refused[name], verdictOf(err))
-		case now.Before(end):
-			next = earlier(next, end)
-		default:
+		case !now.Before(end):
 			keys[o.GetUID()] = own[i : i+1]
 		}
 	}
-	return next
 }
 
 // findCurrent returns the position of the key that the Secret of an AccessKey has, or -1. [Namespace.keepKey] reports the errors.
@@ -52,7 +48,7 @@ func (n *Namespace) findCurrent(ctx context.Context, o *unstructured.Unstructure
 	if err != nil {
 		return -1
 	}
-	return secret.indexIn(keys)
+	return indexOfKey(keys, secret)
 }
 
 // retire makes replaced keys expire in the store by the end of their overlap, or deletes them after it. It extends no expiration.
@@ -69,8 +65,28 @@ func retire(ctx context.Context, store *client.Client, keys []*v1.OwnedKey, end,
 	return failed
 }
 
-// outlasts reports whether a key has no expiration, or one after end.
+// deleteExpired deletes the expired keys, which count towards a user's quota, and returns the others.
+func deleteExpired(ctx context.Context, store *client.Client, keys []*v1.OwnedKey, now time.Time) (left []*v1.OwnedKey, err error) {
+	for _, key := range keys {
+		if expires, err := time.Parse(time.RFC3339, key.Expires); err != nil || now.Before(expires) {
+			left = append(left, key)
+		} else if _, err := store.DeleteAccessKey(ctx, key.User, key.ID); err != nil {
+			return nil, err
+		}
+	}
+	return left, nil
+}
+
+// outlasts reports whether a key has no expiration of its own, or one after end.
 func outlasts(key *v1.OwnedKey, end time.Time) bool {
-	expires, err := time.Parse(time.RFC3339, key.Expires)
+	expires, err := time.Parse(time.RFC3339, ownExpiration(key))
 	return err != nil || end.Before(expires)
+}
+
+// ownExpiration returns the expiration that a key has without the setting key_max_age, or "".
+func ownExpiration(key *v1.OwnedKey) string {
+	if key.FixedExpires != nil {
+		return *key.FixedExpires
+	}
+	return key.Expires
 }

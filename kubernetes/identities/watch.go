@@ -14,6 +14,9 @@ const (
 	lastRetry  = time.Minute
 )
 
+// resync is the longest pause between two passes. No watch reports a deleted Secret or key, or a rotation that is due.
+const resync = 5 * time.Minute
+
 // Run applies the namespace whenever one of its resources changes, until ctx is done.
 func (n *Namespace) Run(ctx context.Context) error {
 	retry := firstRetry
@@ -41,6 +44,9 @@ func (n *Namespace) await(ctx context.Context, versions map[string]string, until
 	defer cancel()
 	for kind, version := range versions {
 		events, err := n.API.Resource(resource(kind)).Namespace(n.Name).Watch(ctx, meta.ListOptions{ResourceVersion: version})
+		if err != nil && ctx.Err() != nil { // an earlier watch has reported a change, or the deadline has passed
+			return nil
+		}
 		if err != nil {
 			return fmt.Errorf("watch %s of namespace %s: %w", kind, n.Name, err)
 		}

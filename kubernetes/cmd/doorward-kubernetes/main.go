@@ -14,7 +14,6 @@ import (
 	"syscall"
 	"time"
 
-	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
 	"github.com/doorward/doorward/api/client"
@@ -75,7 +74,7 @@ func run(ctx context.Context, args []string, log *slog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("this program must run in a pod with a service account: %w", err)
 	}
-	api, err := dynamic.NewForConfig(config)
+	api, err := kubernetes.NewClient(*config)
 	if err != nil {
 		return err
 	}

@@ -43,6 +43,9 @@ spec:
               required: {{ toJson . }}
               {{- end }}
               properties: {{ toJson $spec.fields }}
-            status: {type: object, x-kubernetes-preserve-unknown-fields: true}
+            status:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              default: {observedGeneration: -1} # or Helm and Flux would consider a new resource ready
 {{- end }}
 {{- end }}
