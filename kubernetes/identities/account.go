@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/kubernetes"
 )
 
@@ -37,8 +38,7 @@ func (n *Namespace) living(ctx context.Context) (*unstructured.Unstructured, err
 	return namespace, nil
 }
 
-// open returns a client that signs with the account's access key, and whether the namespace owns the account. The account
-// belongs to the first namespace that claimed it, because a recreated namespace may have another owner.
+// open returns a client that signs with the account's access key, and whether the namespace owns the account.
 func (n *Namespace) open(ctx context.Context, namespace *unstructured.Unstructured) (store *client.Client, has bool, err error) {
 	secret, err := n.Account.Secrets.Get(ctx, n.Account.Name, meta.GetOptions{})
 	if err != nil {
@@ -52,33 +52,53 @@ func (n *Namespace) open(ctx context.Context, namespace *unstructured.Unstructur
 	if config.Credentials.AccessKeyID == "" || config.Credentials.SecretAccessKey == "" {
 		return nil, false, fmt.Errorf("the Secret %s has no AWS_ACCESS_KEY_ID with AWS_SECRET_ACCESS_KEY", n.Account.Name)
 	}
-	owner := secret.GetAnnotations()[n.note()]
-	if namespace == nil && owner == "" {
-		return nil, false, fmt.Errorf("there is no namespace %s", n.Name)
+	if store, err = client.New(config); err != nil {
+		return nil, false, err
 	}
-	if store, err = client.New(config); err == nil {
-		err = n.hold(ctx, store, owner != "")
-	}
-	if err == nil {
-		has, err = n.claim(ctx, secret, namespace)
-	}
+	has, err = n.hold(ctx, store, namespace, secret.GetAnnotations()[n.note()])
 	return store, has, err
+}
+
+// hold ensures that this cluster has the lock, and reports whether the namespace owns the account. The account belongs to the first
+// namespace of this cluster that claimed it, because a recreated namespace may have another owner. If the lock is free, the
+// recorded owner may be a namespace of a former cluster, whose Secret was restored.
+func (n *Namespace) hold(ctx context.Context, store *client.Client, namespace *unstructured.Unstructured, owner string) (has bool, err error) {
+	has = namespace != nil && owner == string(namespace.GetUID())
+	lock, err := n.findLock(ctx, store, has)
+	if err != nil {
+		return false, err
+	}
+	if !has && (owner == "" || lock != nil) {
+		if namespace == nil {
+			return false, fmt.Errorf("there is no namespace %s", n.Name)
+		}
+		// The claim comes first: after a crash, the lock with the former owner would look like a recreated namespace.
+		if err := n.claim(ctx, namespace); err != nil {
+			return false, err
+		}
+		has = true
+	}
+	if lock != nil {
+		_, err = client.Change(ctx, store, v1.Import, *lock)
+	}
+	return has, err
 }
 
 // note returns the annotation of the account's Secret that records the owning namespace.
 func (n *Namespace) note() string { return n.Name + ".namespace.doorward.io/uid" }
 
-// claim reports whether the namespace owns the account. It claims an account that has no owner yet.
-func (n *Namespace) claim(ctx context.Context, secret, namespace *unstructured.Unstructured) (bool, error) {
-	if owner := secret.GetAnnotations()[n.note()]; owner != "" {
-		return namespace != nil && owner == string(namespace.GetUID()), nil
+// claim records the namespace as the owner of the account. Namespaces that share the Secret do so concurrently.
+func (n *Namespace) claim(ctx context.Context, namespace *unstructured.Unstructured) error {
+	for {
+		secret, err := n.Account.Secrets.Get(ctx, n.Account.Name, meta.GetOptions{})
+		if err != nil {
+			return err
+		}
+		if err := unstructured.SetNestedField(secret.Object, string(namespace.GetUID()), "metadata", "annotations", n.note()); err != nil {
+			return err
+		}
+		if _, err := n.Account.Secrets.Update(ctx, secret, meta.UpdateOptions{}); !apierrors.IsConflict(err) {
+			return err
+		}
 	}
-	annotations := secret.GetAnnotations()
-	if annotations == nil {
-		annotations = map[string]string{}
-	}
-	annotations[n.note()] = string(namespace.GetUID())
-	secret.SetAnnotations(annotations)
-	_, err := n.Account.Secrets.Update(ctx, secret, meta.UpdateOptions{})
-	return err == nil, err
 }
