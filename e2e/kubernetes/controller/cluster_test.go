@@ -25,6 +25,7 @@ import (
 
 	"github.com/doorward/doorward/e2e/kubernetes"
 	"github.com/doorward/doorward/internal/wait"
+	secrets "github.com/doorward/doorward/kubernetes"
 )
 
 const (
@@ -107,7 +108,7 @@ func newCluster(t *testing.T) *cluster {
 	}
 	c.serve()
 	config := c.config("administrator")
-	if c.api, err = dynamic.NewForConfig(config); err != nil {
+	if c.api, err = secrets.NewClient(*config); err != nil {
 		t.Fatal(err)
 	}
 	return c
@@ -115,7 +116,7 @@ func newCluster(t *testing.T) *cluster {
 
 // config has the credentials of a client with a token.
 func (c *cluster) config(token string) *rest.Config {
-	return &rest.Config{Host: "https://" + issuer, BearerToken: token, QPS: -1, TLSClientConfig: rest.TLSClientConfig{CAFile: filepath.Join(c.dir, "tls.crt")}}
+	return &rest.Config{Host: "https://" + issuer, BearerToken: token, TLSClientConfig: rest.TLSClientConfig{CAFile: filepath.Join(c.dir, "tls.crt")}}
 }
 
 // serve starts the API server, again after stop.

@@ -12,7 +12,6 @@ import (
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/dynamic"
 
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -134,6 +133,16 @@ func TestController(t *testing.T) {
 			t.Error("the access key still works")
 		}
 	})
+	t.Run("a new resource has no observed generation", func(t *testing.T) {
+		r.add("doorward", `User unwatched {}`)
+		o, err := r.api.Resource(users).Namespace("doorward").Get(t.Context(), "unwatched", meta.GetOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if observed, _, _ := unstructured.NestedInt64(o.Object, "status", "observedGeneration"); observed != -1 {
+			t.Errorf("the status is %v", o.Object["status"])
+		}
+	})
 	t.Run("rights", r.rights)
 	t.Run("a deleted namespace", func(t *testing.T) { r.ends(t, videos) })
 	t.Run("rotation", r.rotation)
@@ -159,7 +168,7 @@ func (r *release) gone(c *client.Client, user string) {
 
 // rights has what the controller may not do. What it has to do, it does above.
 func (r *release) rights(t *testing.T) {
-	api, err := dynamic.NewForConfig(r.config(r.token("doorward", "doorward-controller", "")))
+	api, err := secrets.NewClient(*r.config(r.token("doorward", "doorward-controller", "")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -223,7 +232,7 @@ func (r *release) rotation(t *testing.T) {
 	r.ready("photos", "AccessKey", "app", "True ")
 	first := r.secret("photos", "app")
 	r.stopController()
-	api, err := dynamic.NewForConfig(r.config(r.token("doorward", "doorward-controller", "")))
+	api, err := secrets.NewClient(*r.config(r.token("doorward", "doorward-controller", "")))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,10 +30,17 @@ type release struct {
 // store with the keys that it makes.
 func install(t *testing.T, values string) *release {
 	t.Helper()
+	return installWith(t, values, filepath.Join(t.TempDir(), "store"), "")
+}
+
+// installWith is install with the data directory of the store, and with Secrets that exist before the chart.
+func installWith(t *testing.T, values, data, restoredSecrets string) *release {
+	t.Helper()
 	r := &release{cluster: newCluster(t)}
 	for _, name := range []string{"doorward", "photos", "videos"} {
 		r.mustApply("", "{apiVersion: v1, kind: Namespace, metadata: {name: "+name+"}}")
 	}
+	r.mustApply("doorward", restoredSecrets)
 	m, err := kubernetes.Objects(r.cluster.install(values))
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +51,7 @@ func install(t *testing.T, values string) *release {
 	}
 	r.account(m.Deployments[0].Spec.Template.Spec.ServiceAccountName)
 	r.stopController = start(t, program(t, "doorward-kubernetes"), args, "KUBERNETES_SERVICE_HOST="+issuer, "KUBERNETES_SERVICE_PORT=443")
-	r.startStore()
+	r.startStore(data)
 	return r
 }
 
@@ -85,7 +92,7 @@ func (r *release) secret(namespace, name string) map[string]string {
 	return all
 }
 
-func (r *release) startStore() {
+func (r *release) startStore(data string) {
 	r.Helper()
 	file := func(name string) string { return filepath.Join(r.dir, name) }
 	for _, name := range []string{"doorward-node-tls", "doorward-encryption-key", "doorward-root"} {
@@ -99,7 +106,7 @@ func (r *release) startStore() {
 		}
 	}
 	start(r.T, program(r.T, "doorward"), []string{
-		"server", "--data", file("store"), "--encryption-key-file", file("encryption.key"), "--root-access-key-file", file("credentials"),
+		"server", "--data", data, "--encryption-key-file", file("encryption.key"), "--root-access-key-file", file("credentials"),
 		"--listen", "127.0.0.1:8470", "--tls-certificate", file("node.crt"), "--tls-key", file("node.key"),
 		"--join", "localhost:8471", "--peer-listen", "127.0.0.1:8471", "--peer-advertise", "localhost:8471", "--peer-certificate", file("node.crt"), "--peer-key", file("node.key"), "--peer-authority", file("ca.crt"),
 	})
@@ -165,8 +172,9 @@ func (r *release) ready(namespace, kind, name, want string) {
 			return fmt.Errorf("%s %s has %d conditions", kind, name, len(all))
 		}
 		c := all[0].(map[string]any)
-		if c["observedGeneration"] != there.GetGeneration() {
-			return errors.New("the condition is about an older specification")
+		observed, _, _ := unstructured.NestedInt64(there.Object, "status", "observedGeneration")
+		if observed != there.GetGeneration() || c["observedGeneration"] != observed {
+			return errors.New("the status is about an older specification")
 		}
 		if got := fmt.Sprintf("%s %s: %s", c["status"], c["reason"], c["message"]); !strings.HasPrefix(got, want) {
 			return fmt.Errorf("%s %s is %q, want %q", kind, name, got, want)

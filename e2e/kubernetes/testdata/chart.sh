@@ -42,6 +42,18 @@ for secret in app ann; do
 	kubectl -n photos get secret $secret -o 'go-template={{range $k, $v := .data}}export {{$k}}={{$v | base64decode}}{{"\n"}}{{end}}' >$secret.env
 	(. ./$secret.env && s3 s3 cp s3://photos/2026/a - | cmp - ca.crt && fails s3 s3 cp ca.crt s3://made/a)
 done
+
+# Helm waits for the controller, and fails for a rejected resource.
+mkdir -p team/templates
+echo '{apiVersion: v2, name: team, version: 1.0.0}' >team/Chart.yaml
+echo '{apiVersion: doorward.io/v1alpha1, kind: User, metadata: {name: bob}, spec: {policies: [ {{ .Values.policy }} ]}}' >team/templates/bob.yaml
+install_team() { helm upgrade --install team ./team --namespace photos --wait --set "policy=$1" --timeout "$2"; }
+has 'not ready' install_team missing 10s
+install_team read 3m
+doorward user show bob
+has 'not ready' install_team missing 10s
+helm uninstall team --namespace photos
+
 kubectl -n photos delete accesskeys.doorward.io ann
 (. ./ann.env && await has 403 s3 s3api head-object --bucket photos --key 2026/a)
 kubectl -n photos delete accesskeys.doorward.io,roles.doorward.io,users.doorward.io,groups.doorward.io,policies.doorward.io --all --timeout=3m
