@@ -11,7 +11,7 @@ func TestAccessKeysReportTheirOwnExpiration(t *testing.T) {
 	w := newWorld(t)
 	w.user("alice")
 	w.mustJSON(w.root, "POST", "/v1/users/alice/access-keys", `{"expires":"`+own+`"}`)
-	paths := []string{"/v1/access-keys"}
+	paths := []string{"/v1/access-keys", "/v1/users/alice/access-keys"}
 	for _, path := range paths {
 		if body := w.json(w.root, "GET", path, "").body; strings.Contains(body, "fixed_expires") {
 			t.Errorf("without key_max_age, %s returns %s", path, body)
