@@ -50,7 +50,7 @@ func (l *list) checkAbove(header sheet.Header) error {
 }
 
 // ignoreDirectoryColumns marks two columns of directory exports as unknown: Name beside SamAccountName, which is the full name,
-// and state beside accountEnabled or Enabled, which is part of the address unless it has the words of a status.
+// and state beside accountEnabled, Enabled or Block credential, which is part of the address unless it has the words of a status.
 func ignoreDirectoryColumns(header sheet.Row, rows []sheet.Row, columns []string) {
 	has := func(title string) bool {
 		return slices.ContainsFunc(header.Cells, func(cell string) bool { return sheet.Name(cell) == title })
@@ -60,7 +60,7 @@ func ignoreDirectoryColumns(header sheet.Row, rows []sheet.Row, columns []string
 		switch title := sheet.Name(cell); {
 		case title == "name" && has("samaccountname"):
 			columns[i] = ""
-		case title == "state" && (has("accountenabled") || has("enabled")) && !hasStates(slices.DeleteFunc(slices.Clone(rows), isOklahoma), i):
+		case title == "state" && (has("accountenabled") || has("enabled") || has("blockcredential")) && !hasStates(slices.DeleteFunc(slices.Clone(rows), isOklahoma), i):
 			columns[i] = ""
 		}
 	}

@@ -115,6 +115,7 @@ func TestDefaultExportsOfDirectories(t *testing.T) {
 		"Oklahoma":                    {"upn,state,accountEnabled\nann,WA,True\nbob,OK,False", "ann: !bob:", "state"},
 		"no addresses":                {"upn,accountEnabled,state\nann,True,", "ann:", "state"},
 		"State beside Enabled":        {"SamAccountName,Enabled,State\nann,False,Bayern", "!ann:", "State"},
+		"Microsoft 365":               {"Block credential,State,User principal name\nFalse,WA,ann\nTrue,,bob", "ann: !bob:", "State"},
 		"Name beside a principal":     {"Name,UserPrincipalName\nann,ann@example.org", "ann:", "UserPrincipalName"},
 		"state alone":                 {"name,state\nann,ok\nbob,suspended", "ann: !bob:", ""},
 		"state beside another column": {"name,state,userAccountControl\nann,ok,512\nbob,ok,514", "ann: !bob:", ""},
