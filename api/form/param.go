@@ -73,7 +73,6 @@ func (p Param) field() string {
 func (p Param) Required() Param       { p.Presence = NotNull; return p }
 func (p Param) Mandatory() Param      { p.Presence = Needed; return p }
 func (p Param) Called(n string) Param { p.Name = n; return p }
-func (p Param) upTo(n int) Param      { p.Max = n; return p }
 
 // noFolder refuses the names that browsers, proxies and routers take out of a path.
 func (p Param) noFolder() Param { p.not = []string{".", ".."}; return p }
@@ -294,6 +293,17 @@ func Only(others string) func(string) bool {
 
 // NameChars reports whether a text has only characters of names.
 func NameChars(s string) bool { return s != "" && Only("+=,.@-")(s) }
+
+// UserNameChars reports whether an existing user can have the name s. An LDAP user's name can be in any script, but has no
+// character that is special in an ARN or an HTTP header.
+func UserNameChars(s string) bool {
+	for _, r := range s {
+		if !unicode.In(r, unicode.L, unicode.M, unicode.Nd) && !strings.ContainsRune("_+=,.@-' ", r) {
+			return false
+		}
+	}
+	return s != "" && strings.TrimSpace(s) == s
+}
 
 // pathChars is the pattern of IAM paths: "/", or printable ASCII between slashes.
 func pathChars(s string) bool {
