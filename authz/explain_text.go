@@ -6,13 +6,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/doorward/doorward/internal/printable"
 )
 
 // String returns the text form: the decision in a sentence, then a line for
 // each layer with its closest non-matching statements below it.
 func (x Explanation) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s on %s, requested by %s: %s\n", x.Effect, x.Action, x.Resource, orAnonymous(x.Principal), x.reason())
+	fmt.Fprintf(&b, "%s %s on %s, requested by %s: %s\n", x.Effect, x.Action, printable.Line(x.Resource), orAnonymous(x.Principal), x.reason())
 	for i := range x.Layers {
 		x.Layers[i].write(&b)
 	}
@@ -89,7 +91,7 @@ func (v *LayerVerdict) write(b *strings.Builder) {
 	}
 	b.WriteByte('\n')
 	for _, m := range v.Near {
-		fmt.Fprintf(b, "  closest non-matching statement: %s: %s\n", m.Statement, m)
+		fmt.Fprintf(b, "  closest non-matching statement: %s: %s\n", m.Statement, printable.Line(m.String()))
 	}
 	if v.More > 0 {
 		fmt.Fprintf(b, "  and %d more that are as close\n", v.More)

@@ -150,7 +150,8 @@ func TestWhatIsWrongIsNamedWithItsPlace(t *testing.T) {
 // TestWhatIsWrittenIsReadAsItWas makes identities with texts that YAML takes for something
 // else.
 func TestWhatIsWrittenIsReadAsItWas(t *testing.T) {
-	text := rapid.OneOf(rapid.SampledFrom([]string{"yes", "null", "~", "0x1F", "1e3", "007", "2012-10-17", "a: b", "- a", "# a", " a ", "a\nb\n", "*", "&a", "!x", "<<", "=", "'", `"`, "\t", "é😀", "{a}", "[a]", "%", "@a", "`", "\\"}), rapid.StringMatching(`[ -~éЖ世😀\n]{1,12}`))
+	text := rapid.OneOf(rapid.SampledFrom([]string{"yes", "null", "~", "0x1F", "1e3", "007", "2012-10-17", "a: b", "- a", "# a", " a ", "a\nb\n", "*", "&a", "!x", "<<", "=", "'", `"`, "\t", "é😀", "{a}", "[a]", "%", "@a", "`", "\\",
+		`\U0001F4F7`, `\😀`, `\u041e`, "a\u202eb", "a\n\u200b", "\x7f", "\u0085", "\u2028", "\U000E0001", "\ufeff"}), rapid.StringMatching(`[ -~éЖ世😀\n]{1,12}`))
 	name := rapid.StringMatching(`[a-zA-Z0-9_+=,.@-]{1,12}`)
 	rapid.Check(t, func(r *rapid.T) {
 		policy := func() portable.Text {

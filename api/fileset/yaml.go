@@ -6,11 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/doorward/doorward/internal/printable"
 	"github.com/doorward/doorward/internal/textfile"
 )
 
@@ -171,11 +174,17 @@ func quoted(text string) []byte {
 	return bytes.TrimSuffix(out.Bytes(), []byte("\n"))
 }
 
+var (
+	jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	// longEscape matches how the library writes any character above U+FFFF, and an escaped backslash, to skip it.
+	longEscape = regexp.MustCompile(`\\U[0-9A-F]{8}|\\\\`)
+)
+
 // print returns a JSON text as YAML for people, without quotation marks where none are
-// needed.
+// needed. Only invisible characters are escaped.
 func print(text []byte) ([]byte, error) {
 	var root yaml.Node
-	if err := yaml.Unmarshal(text, &root); err != nil {
+	if err := yaml.Unmarshal(jsonString.ReplaceAllFunc(text, requote), &root); err != nil {
 		return nil, err
 	}
 	plain(&root)
@@ -183,12 +192,29 @@ func print(text []byte) ([]byte, error) {
 	encoder := yaml.NewEncoder(&out)
 	encoder.SetIndent(2)
 	err := encoder.Encode(&root)
-	return []byte(out.String()), err
+	return []byte(printable.Lines(longEscape.ReplaceAllStringFunc(out.String(), unescapeVisible))), err
+}
+
+// requote rewrites a JSON string with Go's escapes, all of which YAML has. It lacks JSON's surrogate pairs.
+func requote(literal []byte) []byte {
+	var text string
+	if json.Unmarshal(literal, &text) != nil {
+		return literal
+	}
+	return strconv.AppendQuote(nil, text)
+}
+
+func unescapeVisible(escape string) string {
+	if r, _, _, err := strconv.UnquoteChar(escape, '"'); err == nil && r != '\\' && strconv.IsGraphic(r) {
+		return string(r)
+	}
+	return escape
 }
 
 func plain(n *yaml.Node) {
 	n.Style = 0
-	if n.Value == "<<" { // the library leaves this text bare, and then it is a merge key
+	// The library leaves << bare, and then it is a merge key. Escapes are read only between double quotation marks.
+	if n.Value == "<<" || strings.Contains(n.Value, `\U`) || printable.Lines(n.Value) != n.Value {
 		n.Style = yaml.DoubleQuotedStyle
 	}
 	for _, child := range n.Content {

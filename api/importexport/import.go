@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"unicode"
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
@@ -149,7 +150,7 @@ func (i *importing) sound() error {
 	case i.Len() > maxIdentities || i.Given != nil && i.Given.Len() > maxIdentities:
 		return errManyIdentities
 	case len(i.Source) > maxSource || strings.ContainsFunc(i.Source, notPrintable):
-		return iam.Errorf(iam.InvalidInput, "The source must be at most %d printable characters, such as minio:SITE.", maxSource)
+		return iam.Errorf(iam.InvalidInput, "The source must be at most %d bytes of printable characters, such as minio:SITE.", maxSource)
 	case i.Prune && !i.Files():
 		return iam.Errorf(iam.InvalidInput, "Only a set of files can be pruned: its source is apply:SET.")
 	}
@@ -170,7 +171,7 @@ func (i *importing) roleARN(r portable.Role) iam.ARN {
 // maxSource is the length of the longest origin, in bytes.
 const maxSource = 128
 
-func notPrintable(r rune) bool { return r < ' ' || r > '~' }
+func notPrintable(r rune) bool { return !unicode.IsGraphic(r) }
 
 func (i *importing) document(d *portable.Document) {
 	for _, p := range d.Policies {

@@ -78,5 +78,5 @@ func newAllowPolicy(x *v1.RefusedRequest) json.RawMessage {
 	if err != nil {
 		panic(err) // strings can always be marshaled
 	}
-	return document
+	return json.RawMessage(policy.Escape(string(document)))
 }

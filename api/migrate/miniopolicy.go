@@ -176,9 +176,10 @@ func (st *statement) isConvertedDeny() bool {
 }
 
 // Tidy returns a policy that MinIO or RustFS takes in a form that is valid here, and means the same: they also take an empty ID
-// or NotAction, any Sid, and actions of their administration without a resource. What is valid already, or wrong in another way,
+// or NotAction, any Sid, any alphabet, and actions of their administration without a resource. What is valid already, or wrong in another way,
 // stays as it is.
 func Tidy(document string) string {
+	document = policy.EscapeTyped(document)
 	if _, err := policy.Parse([]byte(document), policy.Identity); err == nil {
 		return document
 	}
@@ -201,6 +202,7 @@ func Tidy(document string) string {
 	}
 	out, err := json.Marshal(in)
 	if err == nil {
+		out = []byte(policy.EscapeTyped(string(out)))
 		_, err = policy.Parse(out, policy.Identity)
 	}
 	if err != nil {

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode"
 )
@@ -38,16 +39,12 @@ func (l *linter) findOddCharacters() {
 		l.checkText(element("Action", l.st.Actions.Not), t, len(t.Value))
 	}
 	for _, t := range l.st.Resources.List {
-		name := len(t.Value)
-		if slash := strings.IndexByte(t.Value, '/'); slash >= 0 && strings.HasPrefix(t.Value, "arn:aws:s3:") {
-			name = slash
-		}
-		l.checkText(element("Resource", l.st.Resources.Not), t, name)
+		l.checkText(element("Resource", l.st.Resources.Not), t, len(withoutObjectKey(t.Value)))
 	}
 	for _, c := range l.st.Conditions {
 		for _, t := range c.Values {
 			name := 0
-			if strings.HasPrefix(strings.TrimSpace(t.Value), "arn:") {
+			if isARNValue(t.Value) {
 				name = len(t.Value)
 			}
 			l.checkText("Condition."+c.Operator.String(), t, name)
@@ -55,8 +52,26 @@ func (l *linter) findOddCharacters() {
 	}
 }
 
+// withoutObjectKey returns the part of an S3 ARN before the object's key, and any other text whole.
+func withoutObjectKey(text string) string {
+	if strings.HasPrefix(text, "arn:aws:s3:") {
+		text, _, _ = strings.Cut(text, "/")
+	}
+	return text
+}
+
+func isARNValue(text string) bool { return strings.HasPrefix(strings.TrimSpace(text), "arn:") }
+
+// literalEscape matches an escape that was not decoded, as in YAML without double quotation marks.
+var literalEscape = regexp.MustCompile(`\\u[0-9a-fA-F]{4}`)
+
 // checkText checks one value. Its first name bytes are a name, in which every odd character is reported.
 func (l *linter) checkText(element string, t Text, name int) {
+	if escape := literalEscape.FindString(t.Value); escape != "" {
+		l.warn("character", element, t.Pos, "write the character itself, or in YAML put the value in double quotation marks",
+			"%+q has the literal text %s, %s", t.Value, escape, l.describeRareMatch())
+		return
+	}
 	for i, c := range t.Value {
 		if what, right := describeOddCharacter(c); what != "" && (i < name || isInvisible(c)) {
 			l.warn("character", element, t.Pos, right, "%+q has %s, %s", t.Value, what, l.describeRareMatch())

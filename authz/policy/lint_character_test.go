@@ -17,6 +17,7 @@ func TestWhatCopyingLeavesInAPolicyIsTold(t *testing.T) {
 		`arn:aws:s3:::reports/\u200bsecret/*`:  "has an invisible character (U+200B)",
 		`arn:aws:s3:::reports/Q1 \u2013 Q2/*`:  "",
 		`arn:aws:s3:::reports/\u0645\u200c/a*`: "",
+		`arn:aws:s3:::reports/\\u041e/*`:       `has the literal text \u041e`,
 		"arn:aws:s3:::reports/a b/*":           "",
 	} {
 		parsed, err := policy.Parse([]byte(in(deny(`"s3:GetObject"`, `"`+resource+`"`))), policy.Identity)
