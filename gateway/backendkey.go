@@ -98,7 +98,7 @@ func (s *backendServer) renewKey(ctx context.Context) {
 	}
 	s.signer.renewal.set(nil)
 	if s.signer.use(key, expires) {
-		s.config.Logger.Info("renewed the backend credentials", "access_key", key.AccessKeyID)
+		s.config.Logger.Info("renewed the backend credentials", "access_key", key.AccessKeyID.Masked())
 		_ = s.verifyKey(ctx) // so that a wrong key shows without traffic
 	}
 }

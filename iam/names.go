@@ -73,6 +73,16 @@ type AccessKeyID string
 // keys.
 func (k AccessKeyID) Generated() bool { return len(k) == 20 && strings.HasPrefix(string(k), "AKIA") }
 
+// Masked returns what can be shown of an ID that the store does not know. It may be a secret, because users swap the two. An ID
+// that is too short for a secret, or has the form of a generated ID, is returned whole.
+func (k AccessKeyID) Masked() AccessKeyID {
+	characters := []rune(k)
+	if len(characters) < 8 || len(k) == 20 && strings.Trim(string(k), "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") == "" {
+		return k
+	}
+	return AccessKeyID(characters[:3]) + "..."
+}
+
 // UniqueID is an identifier that is never used again, prefixed by kind as AWS
 // does (AIDA user, AROA role, AGPA group, ANPA managed policy).
 type UniqueID string

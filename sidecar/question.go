@@ -58,7 +58,7 @@ func (a *Authorizer) Inspect(ctx context.Context, q *Question, d *Decision) (Ins
 	i.token, i.stated, i.told, i.seen = q.Token, q.Conditions, q.Told, false
 	i.connection, i.keeper = statedConnection(q.Conditions), nil
 	if err := cmp.Or(i.identifyKey(q.AccessKey, q.MinIndex), checkStatedVersions(q.Conditions)); err != nil {
-		d.AccessKey = q.AccessKey
+		d.AccessKey = i.maskUnknown(q.AccessKey)
 		i.record(err)
 		return Inspection{}, d.Refusal
 	}

@@ -172,7 +172,7 @@ func (i *inquiry) recordDenial() {
 	}
 	r := newDenial(i.decision, i.request, i.connection.remote, i.now)
 	if r.AccessKey == "" && i.view != nil {
-		r.AccessKey = cloneTruncated(i.claim.AccessKeyID())
+		r.AccessKey = cloneTruncated(i.maskUnknown(i.claim.AccessKeyID()))
 	}
 	if i.who != nil {
 		r.User = i.who.identity.FederatedName()
@@ -193,6 +193,14 @@ func (i *inquiry) recordDenial() {
 		return
 	}
 	i.authorizer.refusals.add(r, to...)
+}
+
+// maskUnknown shortens an access key ID, unless the store has that key or has recently deleted it.
+func (i *inquiry) maskUnknown(id iam.AccessKeyID) iam.AccessKeyID {
+	if i.view != nil && hasKey(i.view.View, string(id)) || i.authorizer.revocations.find(iam.TableAccessKeys, string(id)) != (revocation{}) {
+		return id
+	}
+	return id.Masked()
 }
 
 // recordDeniedList records the summary row for the denied objects of a list, if any.

@@ -39,7 +39,7 @@ func TestRefusedRequestsAreRemembered(t *testing.T) {
 	now, arn := iam.At(noon), alice.ARN()
 	want := []iam.RefusedRequest{
 		{Number: 5, Time: now, Action: "s3:GetObject", Resource: "arn:aws:s3:::bucket/report", Reason: "no resource policy allows", Code: iam.AccessDenied},
-		{Number: 4, Time: now, AccessKey: "AKIANOBODY", Resource: "GET /bucket/report", Bucket: "bucket", Code: sigv4.InvalidAccessKeyID},
+		{Number: 4, Time: now, AccessKey: "AKI...", Resource: "GET /bucket/report", Bucket: "bucket", Code: sigv4.InvalidAccessKeyID},
 		{Number: 3, Time: now, Account: iam.FirstAccount, Principal: arn, AccessKey: "AKIAALICE", Resource: "GET /bucket/report", Bucket: "bucket", Code: iam.SignatureDoesNotMatch},
 		{Number: 2, Time: now, Account: iam.FirstAccount, Principal: arn, AccessKey: "AKIAALICE", Action: "s3:GetObject", Resource: "arn:aws:s3:::bucket/secret/x",
 			Code: iam.AccessDenied, Reason: "explicit deny", Policy: "p1", Statement: "NoSecret"},
