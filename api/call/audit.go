@@ -128,7 +128,7 @@ func (c *Call) parametersUpTo(label string, longest int) map[string]string {
 		case isSecretName(name):
 			out[name] = hidden
 		default:
-			out[name] = cutTo(value, longest)
+			out[name] = cutTo(textOf(redactDocument(first, value)), longest)
 		}
 	}
 	var body map[string]any
@@ -182,8 +182,9 @@ func (n *Node) redact(label string, value any) any {
 			case isSecretName(name) && !isBool:
 				v[name] = hidden
 			case name == "document" || name == "trust_policy" || name == "policy" || name == "newPolicy": // policies, which may be objects
+				v[name] = redactDocument(name, v[name])
 			default:
-				v[name] = n.redact(label, v[name])
+				v[name] = redactDocument(name, n.redact(label, v[name]))
 			}
 		}
 	case []any:
