@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-ldap/ldap/v3"
 
+	"github.com/doorward/doorward/internal/printable"
 	"github.com/doorward/doorward/internal/textfile/pemfile"
 )
 
@@ -29,22 +30,24 @@ func parseServers(c Config) (servers []server, err error) {
 			return nil, fmt.Errorf("ldap authorities: %w", err)
 		}
 	}
+	shown := printable.WithoutUser(c.URL) // of the whole list, because a password can contain a comma
 	for _, address := range strings.Fields(strings.ReplaceAll(c.URL, ",", " ")) {
 		at, err := url.Parse(address)
 		if err != nil || at.Hostname() == "" || at.Scheme != "ldap" && at.Scheme != "ldaps" {
-			return nil, fmt.Errorf("ldap url %q: want ldaps://HOST or ldap://HOST", address)
+			return nil, fmt.Errorf("ldap url %q: want ldaps://HOST or ldap://HOST", shown)
 		}
 		isLocal := at.Hostname() == "localhost" || net.ParseIP(at.Hostname()).IsLoopback()
 		switch {
 		case at.Scheme == "ldaps" && c.StartTLS:
 			return nil, errors.New("ldap: ldaps:// already uses TLS: omit start_tls")
 		case at.Scheme == "ldap" && !c.StartTLS && !isLocal:
-			return nil, fmt.Errorf("ldap url %q: passwords would be sent in plain text: use ldaps://, or start_tls", address)
+			return nil, fmt.Errorf("ldap url %q: passwords would be sent in plain text: use ldaps://, or start_tls", shown)
 		}
-		servers = append(servers, server{address, &tls.Config{MinVersion: tls.VersionTLS12, ServerName: at.Hostname(), RootCAs: roots}})
+		at.User = nil // it is not used, and errors name the server
+		servers = append(servers, server{at.String(), &tls.Config{MinVersion: tls.VersionTLS12, ServerName: at.Hostname(), RootCAs: roots}})
 	}
 	if len(servers) == 0 {
-		return nil, fmt.Errorf("ldap url %q: want ldaps://HOST or ldap://HOST", c.URL)
+		return nil, fmt.Errorf("ldap url %q: want ldaps://HOST or ldap://HOST", shown)
 	}
 	return servers, nil
 }

@@ -77,7 +77,7 @@ func CSV(text []byte, exists func(group string) bool) (*Result, error) {
 		if l.isHeader(r) {
 			return nil, fmt.Errorf("%w; `doorward user create` can create a user who is named like a column", sheet.SecondHeaderError(header.Row, r))
 		}
-		l.user(r)
+		l.row(r)
 	}
 	if len(l.wrong) > maxProblems {
 		l.wrong = append(l.wrong[:maxProblems], fmt.Errorf("and %d more", len(l.wrong)-maxProblems))
@@ -196,6 +196,17 @@ func (l *list) refuse(r sheet.Row, format string, args ...any) {
 	l.wrong = append(l.wrong, fmt.Errorf("line %d: %s", r.Line, fmt.Sprintf(format, args...)))
 }
 
+// row reads a user. An extra separator shifts the cells, so the errors of such a row could quote a secret, and are replaced.
+func (l *list) row(r sheet.Row) {
+	wrong := len(l.wrong)
+	isOutside := strings.TrimSpace(strings.Join(r.Cells[min(l.width, len(r.Cells)):], "")) != ""
+	l.user(r)
+	if isOutside || len(l.wrong) > wrong && len(r.Cells) > len(l.titles) && slices.ContainsFunc(l.titles, ofSecrets.MatchString) {
+		l.wrong = l.wrong[:wrong]
+		l.refuse(r, "it has more cells than the header: a cell that contains separators needs quotation marks")
+	}
+}
+
 func (l *list) user(r sheet.Row) {
 	wrong := len(l.wrong)
 	name := l.cell(r, columnName)
@@ -233,9 +244,6 @@ func (l *list) user(r sheet.Row) {
 		l.unsupported("user", name, "the column %s has %q, but users do not expire in Doorward: remove the line, or empty the cell to import the user without an expiration",
 			strings.TrimSpace(l.titles[column]), l.value(r, column))
 		return
-	}
-	if outside := strings.TrimSpace(strings.Join(r.Cells[min(l.width, len(r.Cells)):], " ")); outside != "" {
-		l.refuse(r, "%q is outside the named columns: a cell that contains separators needs quotation marks", outside)
 	}
 	u := portable.User{
 		Name: name, Groups: l.names(r, columnGroups), Policies: l.names(r, columnPolicies), POSIX: l.posix(r),

@@ -66,7 +66,7 @@ func TestWhatAListMayMeanTwiceIsRefused(t *testing.T) {
 		"no name":                           {"name,groups\n,eng\n", "line 2: the name is missing"},
 		"a group with a space":              {"name,groups\nalice,eng ops\n", `line 2: "eng ops" among the groups is not a valid name`},
 		"a distinguished name":              {"name,groups\nalice,\"cn=eng,dc=example\"\n", "distinguished name"},
-		"a cell that was not quoted":        {"name,groups\nalice,eng,ops\n", `line 2: "ops" is outside the named columns`},
+		"a cell that was not quoted":        {"name,groups\nalice,eng,ops\n", `line 2: it has more cells than the header`},
 		"a number that was rounded":         {"name,uid,gid\nalice,1.001E+03,1\n", `line 2: the spreadsheet has rounded a number to "1.001E+03"`},
 		"a name that was a number":          {"name\n1E+05\n", `line 2: the spreadsheet has rounded a number to "1E+05"`},
 		"a tag that was rounded":            {"name,tag:number\nalice,4.91235E+11\n", `rounded a number to "4.91235E+11"`},

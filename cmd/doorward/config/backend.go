@@ -12,6 +12,7 @@ import (
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/printable"
 )
 
 // selectSettings returns the settings of one S3 server, which come first, and the others that are named.
@@ -105,7 +106,7 @@ func (g *Gateway) validateBackend() error {
 	case g.Backend == "":
 		return errors.New("backend is empty: set it to the URL of the S3 server, such as http://127.0.0.1:9000")
 	case !isOriginURL(g.Backend) && g.SharedSocket() == "":
-		return fmt.Errorf("backend is %q: want the URL of an S3 server without a path, such as http://127.0.0.1:9000, or unix:///SOCKET for a shared file system", g.Backend)
+		return fmt.Errorf("backend is %q: want the URL of an S3 server without a path, such as http://127.0.0.1:9000, or unix:///SOCKET for a shared file system", printable.WithoutUser(g.Backend))
 	case g.BackendKey == "":
 		return errors.New("backend_key_file is empty: set it to a file with the S3 server's ACCESSKEY:SECRET")
 	case g.Region == "":

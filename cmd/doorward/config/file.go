@@ -1,7 +1,6 @@
 package config
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"math"
@@ -11,6 +10,8 @@ import (
 	"unicode"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/doorward/doorward/internal/printable"
 )
 
 // parse reads one YAML document over the defaults. A setting is written nested or with dots. Anything that is not a
@@ -20,7 +21,7 @@ func parse[C any](settings []Setting[C], in *C, origin map[string]string, text [
 	if root == nil {
 		return err
 	}
-	f := settingsFile[C]{settings: settings, in: in, text: text, keys: map[string]*yaml.Node{}, visited: map[visit]bool{}}
+	f := settingsFile[C]{settings: settings, in: in, keys: map[string]*yaml.Node{}, visited: map[visit]bool{}}
 	if err := f.readGroup("", root, false); err != nil {
 		return err
 	}
@@ -35,7 +36,6 @@ func parse[C any](settings []Setting[C], in *C, origin map[string]string, text [
 type settingsFile[C any] struct {
 	settings []Setting[C]
 	in       *C
-	text     []byte
 	keys     map[string]*yaml.Node // the key that sets each setting, by setting name
 	visited  map[visit]bool
 }
@@ -52,9 +52,9 @@ func (f *settingsFile[C]) readGroup(group string, node *yaml.Node, merged bool) 
 	case isNull(node) || f.visited[visit{group, node}]:
 		return nil
 	case node.Kind != yaml.MappingNode && group == "":
-		return f.errorAt(node, "want settings, one per line, such as %s: VALUE", f.settings[0].Name)
+		return errorAt(node, "want settings, one per line, such as %s: VALUE", f.settings[0].Name)
 	case node.Kind != yaml.MappingNode:
-		return f.errorAt(node, "want the name of a setting here, too, such as {%s: %s}", f.firstIn(group), node.Value)
+		return errorAt(node, "%s: want the name of a setting here, too, such as {%s: VALUE}", group, f.firstIn(group))
 	}
 	f.visited[visit{group, node}] = true
 	var merges []*yaml.Node
@@ -101,7 +101,7 @@ func (f *settingsFile[C]) readEntry(group, path string, key, value *yaml.Node, m
 		return nil
 	}
 	if err := f.settings[i].setFromYAML(f.in, value); err != nil {
-		return f.errorAt(value, "%v", err)
+		return errorAt(value, "%s: %v", path, err)
 	}
 	return nil
 }
@@ -117,12 +117,12 @@ func (f *settingsFile[C]) firstIn(group string) string {
 }
 
 func (f *settingsFile[C]) unknown(group string, key *yaml.Node) error {
-	if len(key.Value) <= maxShownLine {
+	if len(key.Value) <= maxSuggested {
 		if meant := suggestSetting(f.settings, group, key.Value); meant != "" {
-			return f.errorAt(key, "unknown field %q: did you mean %s?", key.Value, meant)
+			return errorAt(key, "unknown field %q: did you mean %s?", key.Value, meant)
 		}
 	}
-	return f.errorAt(key, "unknown field %.200q", key.Value)
+	return errorAt(key, "unknown field %.200q", key.Value)
 }
 
 func (f *settingsFile[C]) duplicate(path string, first, second *yaml.Node) error {
@@ -131,22 +131,15 @@ func (f *settingsFile[C]) duplicate(path string, first, second *yaml.Node) error
 			return fmt.Errorf("line %d: %s is the former name of %s: set only %[3]s", key.Line, key.Value, path)
 		}
 	}
-	return f.errorAt(second, "%s is already set on line %d: merge the two, or remove one", path, first.Line)
+	return errorAt(second, "%s is already set on line %d: merge the two, or remove one", path, first.Line)
 }
 
-// maxShownLine is the length of the longest line that an error quotes, in bytes.
-const maxShownLine = 200
+// maxSuggested is the length of the longest unknown name for which a setting is suggested, in bytes.
+const maxSuggested = 200
 
-// errorAt returns an error with the position of a node, followed by its line.
-func (f *settingsFile[C]) errorAt(node *yaml.Node, format string, args ...any) error {
-	message := fmt.Sprintf("[%d:%d] %s", node.Line, node.Column, fmt.Sprintf(format, args...))
-	number := 0
-	for line := range bytes.Lines(f.text) {
-		if number++; number == node.Line && len(line) <= maxShownLine {
-			return fmt.Errorf("%s\n%5d | %s\n%*s", message, number, bytes.TrimSuffix(line, []byte("\n")), len("    1 | ")+node.Column, "^")
-		}
-	}
-	return errors.New(message)
+// errorAt returns an error with the position of a node. It does not quote the line, which may have a secret.
+func errorAt(node *yaml.Node, format string, args ...any) error {
+	return fmt.Errorf("[%d:%d] %s", node.Line, node.Column, fmt.Sprintf(format, args...))
 }
 
 // setFromYAML sets a value from its source text, not from YAML's interpretation, in which 0365 is 245 and the user
@@ -172,18 +165,15 @@ func (s Setting[C]) setFromYAML(in *C, node *yaml.Node) (err error) {
 			return errors.New("want true or false")
 		}
 	}
-	if err == nil {
-		err = s.check(in)
-	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", s.Name, err)
+		return err
 	}
-	return nil
+	return s.check(in)
 }
 
 func scalarsIn(list *yaml.Node) ([]string, error) {
 	if list.Kind != yaml.SequenceNode {
-		items := strings.FieldsFunc(list.Value, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
+		items := strings.FieldsFunc(printable.WithoutUser(list.Value), func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 		return nil, fmt.Errorf("want a list, such as [%s]", strings.Join(items, ", "))
 	}
 	values, size := []string{}, 0

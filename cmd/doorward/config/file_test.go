@@ -65,7 +65,7 @@ func TestAmbiguousSettingsAreRejectedAndSuggestionsStayInTheirGroup(t *testing.T
 		"history:\n  keep_day: 90":                                   "did you mean history.keep_days?",
 		"keep_days: 90":                                              "did you mean audit.keep_days or history.keep_days?",
 		"changes.keep_days: 90":                                      "unknown field \"changes.keep_days\"\n",
-		"plain_http: maybe":                                          "[1:13] want true or false\n    1 | plain_http: maybe\n                    ^",
+		"plain_http: maybe":                                          "[1:13] plain_http: want true or false",
 		"listen: [a]":                                                "want a string",
 		"regions: [a: b]":                                            "item 1 is not a string",
 		"history: {keep_days: 1e-1}":                                 "not a whole number",
@@ -76,7 +76,7 @@ func TestAmbiguousSettingsAreRejectedAndSuggestionsStayInTheirGroup(t *testing.T
 		"- listen":                                                   "want settings",
 		"regions: " + strings.Repeat("[", 20_000) + "\n":             "exceeded max depth",
 	} {
-		if _, err := parseServer(text); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := parseServer(text); err == nil || !strings.Contains(err.Error()+"\n", want) {
 			t.Errorf("%.60s: %v, want %s", text, err, want)
 		}
 	}

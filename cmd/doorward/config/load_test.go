@@ -127,8 +127,8 @@ func TestSidecarSettingsThatCannotWorkAreRefusedByName(t *testing.T) {
 // TestAWrongFileSaysWhatWouldBeRight also where YAML has another word for it.
 func TestAWrongFileSaysWhatWouldBeRight(t *testing.T) {
 	for text, want := range map[string]string{
-		"regions: eu-1":                   "[1:10] want a list, such as [eu-1]\n",
-		"regions: eu-1 eu-2":              "want a list, such as [eu-1, eu-2]\n",
+		"regions: eu-1":                   "[1:10] regions: want a list, such as [eu-1]",
+		"regions: eu-1 eu-2":              "want a list, such as [eu-1, eu-2]",
 		"Plain_HTTP: true":                "did you mean plain_http?",
 		"log-level: info":                 "did you mean log_level?",
 		"audit:\n  keep_mib: 10.000":      `[2:13] audit.keep_mib: "10.000" may be a fraction or have a thousands separator`,
@@ -140,14 +140,14 @@ func TestAWrongFileSaysWhatWouldBeRight(t *testing.T) {
 		"peer: {certifcate: x}":           `unknown field "certifcate": did you mean peer.certificate?`,
 		"peer:\n  listen: x\n  cert: x":   `did you mean peer.certificate?`,
 		"tls: {key: x}\ncert: x":          `did you mean tls.certificate?`,
-		"encryption_key: root.key":        "[1:17] want the name of a setting here, too, such as {file: root.key}\n",
+		"encryption_key: root.key":        "[1:17] encryption_key: want the name of a setting here, too, such as {file: VALUE}",
 		"log: json":                       `unknown field "log": did you mean log_`,
 		"listen: x\n---\nregions: [eu-1]": "line 2: another YAML document begins here",
 		"---\n---\nlisten: x":             "line 2: another YAML document begins here",
 		"kubernetes: {listen: ':8470'}":   "unknown field \"kubernetes\"\n",
 	} {
 		l := &Loaded{Server: Default(), Origin: map[string]string{}}
-		if err := parse(Settings, &l.Server, l.Origin, []byte(text), "file"); err == nil || !strings.Contains(err.Error(), want) {
+		if err := parse(Settings, &l.Server, l.Origin, []byte(text), "file"); err == nil || !strings.Contains(err.Error()+"\n", want) {
 			t.Errorf("%s: %v, want %s", text, err, want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/doorward/doorward/internal/printable"
 	"github.com/doorward/doorward/internal/textfile"
 )
 
@@ -40,7 +41,7 @@ func (s Setting[C]) check(in *C) error {
 	for _, value := range values {
 		switch {
 		case textfile.Quoted(value):
-			return fmt.Errorf("the value %s has quotation marks, which would become part of the value: remove them%s", value, existingDataHint(s, value))
+			return fmt.Errorf("the value %s has quotation marks, which would become part of the value: remove them%s", printable.WithoutUser(value), existingDataHint(s, value))
 		case pathUsage.MatchString(s.Usage) && value != "" && strings.ContainsRune("~$\"'“”„«", []rune(value)[0]):
 			return fmt.Errorf("%s is not a path: only a shell interprets its first character: write the full path%s", value, existingDataHint(s, value))
 		}
