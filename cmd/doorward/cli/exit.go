@@ -291,13 +291,15 @@ func listing(cmd *cobra.Command) string {
 func (a *app) hintForCode(code iam.Code) string {
 	switch code {
 	case iam.InvalidClientTokenID:
+		shown := a.signer
+		shown.AccessKeyID = string(iam.AccessKeyID(shown.AccessKeyID).Masked())
 		switch {
 		case a.signer.SessionToken != "":
-			return fmt.Sprintf("This store has no session for access key %s. Get a new session, or unset AWS_SESSION_TOKEN to sign with a long-term key.", a.signer)
+			return fmt.Sprintf("This store has no session for access key %s. Get a new session, or unset AWS_SESSION_TOKEN to sign with a long-term key.", shown)
 		case strings.HasPrefix(a.signer.AccessKeyID, "ASIA"):
-			return fmt.Sprintf("The access key %s is temporary: it needs its AWS_SESSION_TOKEN too.", a.signer)
+			return fmt.Sprintf("The access key %s is temporary: it needs its AWS_SESSION_TOKEN too.", shown)
 		}
-		return fmt.Sprintf("The access key %s does not exist in this store, is disabled, or has expired. Check --endpoint, and AWS_ACCESS_KEY_ID or --profile.", a.signer)
+		return fmt.Sprintf("The access key %s does not exist in this store, is disabled, or has expired. Check --endpoint, and AWS_ACCESS_KEY_ID or --profile.", shown)
 	case iam.SignatureDoesNotMatch:
 		return fmt.Sprintf("The secret does not belong to access key %s. Check AWS_SECRET_ACCESS_KEY or the profile.", a.signer)
 	case iam.ExpiredToken:
