@@ -24,13 +24,14 @@ type Network struct {
 	far       map[[2]string]time.Duration // how much longer a byte is on its way
 	changed   chan struct{}               // closed and replaced when a link changes
 	listeners map[string]*listener
-	ears      map[string]*ear // of the gossip, by host
-	mtu       map[string]int  // by host: a larger write to or from it never arrives, and blocks its connection
-	mute      bool            // the gossip is lost
+	ears      map[string]*ear  // of the gossip, by host
+	mtu       map[string]int   // by host: a larger write to or from it never arrives, and blocks its connection
+	mute      bool             // the gossip is lost
+	slow      map[string]*link // by host
 }
 
 func newNetwork() *Network {
-	return &Network{cut: make(map[[2]string]bool), far: make(map[[2]string]time.Duration), changed: make(chan struct{}), listeners: make(map[string]*listener), ears: make(map[string]*ear)}
+	return &Network{cut: make(map[[2]string]bool), far: make(map[[2]string]time.Duration), changed: make(chan struct{}), listeners: make(map[string]*listener), ears: make(map[string]*ear), slow: make(map[string]*link)}
 }
 
 // Set cuts or mends the link in one direction.
@@ -71,6 +72,7 @@ func (n *Network) Heal() {
 	defer n.mu.Unlock()
 	clear(n.cut)
 	clear(n.mtu)
+	clear(n.slow)
 	close(n.changed)
 	n.changed = make(chan struct{})
 }
@@ -181,6 +183,7 @@ type pipe struct {
 type part struct {
 	bytes []byte
 	due   time.Time
+	paid  int // how many of the bytes have had their turn on a slow link
 }
 
 func newPipe(n *Network, from, to string) *pipe {
@@ -210,7 +213,7 @@ func (p *pipe) write(b []byte, limit deadline) (int, error) {
 			p.mu.Unlock()
 			return 0, io.ErrClosedPipe
 		case p.size < window:
-			p.parts = append(p.parts, part{append([]byte(nil), b...), time.Now().Add(p.net.latency(p.from, p.to) + p.net.loss(p.from, p.to, len(b)))})
+			p.parts = append(p.parts, part{bytes: append([]byte(nil), b...), due: time.Now().Add(p.net.latency(p.from, p.to) + p.net.loss(p.from, p.to, len(b)))})
 			p.size += len(b)
 			p.wakeLocked()
 			p.mu.Unlock()
@@ -231,8 +234,12 @@ func (p *pipe) read(b []byte, limit deadline) (int, error) {
 		var pause time.Duration
 		if len(p.parts) > 0 && open {
 			first := &p.parts[0]
+			if first.paid == 0 && time.Until(first.due) <= 0 {
+				first.paid, first.due = p.net.transmit(p.from, p.to, len(first.bytes))
+			}
 			if pause = time.Until(first.due); pause <= 0 {
-				n := copy(b, first.bytes)
+				n := copy(b, first.bytes[:first.paid])
+				first.paid -= n
 				p.size -= n
 				if first.bytes = first.bytes[n:]; len(first.bytes) == 0 {
 					p.parts = p.parts[1:]

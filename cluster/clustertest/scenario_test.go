@@ -665,7 +665,7 @@ func fromEnvironment(t *testing.T, variable string, otherwise uint64) uint64 {
 func harm(w *World, random *rand.Rand) (undo func()) {
 	victim := w.nodes[random.IntN(len(w.nodes))]
 	other := w.Others(victim)[random.IntN(len(w.nodes)-1)]
-	kind := random.IntN(11)
+	kind := random.IntN(12)
 	if !victim.running() {
 		return func() {} // by the harm before
 	}
@@ -705,6 +705,8 @@ func harm(w *World, random *rand.Rand) (undo func()) {
 		return func() { victim.SetClock(0) }
 	case 10:
 		return flap(w, victim, other)
+	case 11:
+		w.net.LimitRate(victim.host, Megabit>>random.IntN(6))
 	}
 	return w.Heal
 }
