@@ -21,6 +21,7 @@ const announcePause = time.Millisecond
 // Config.CommitInterval. Who wrote through a follower would wait for that, and so would
 // the sidecars of followers.
 func (t *serialTransport) AppendEntries(id hraft.ServerID, address hraft.ServerAddress, r *hraft.AppendEntriesRequest, answer *hraft.AppendEntriesResponse) error {
+	limitSize(r)
 	r.LeaderCommitIndex = t.gate.durable(r.LeaderCommitIndex)
 	err := t.replication.track(id, r, func() error { return t.NetworkTransport.AppendEntries(id, address, r, answer) })
 	if n := len(r.Entries); err == nil && answer.Success && n > 0 && r.Entries[n-1].Term == r.Term {
@@ -29,6 +30,27 @@ func (t *serialTransport) AppendEntries(id hraft.ServerID, address hraft.ServerA
 		go t.announce(id, address, &commit) // ends with the connection at the latest
 	}
 	return err
+}
+
+const (
+	// maxAppendBytes limits the entries of one request, so that the request arrives within ioTimeout at 1 Mbit/s.
+	maxAppendBytes = 512 << 10
+	// entryFraming is at least what an entry takes in a request besides its data.
+	entryFraming = 128
+)
+
+// limitSize shortens a request to maxAppendBytes, or to one entry. The library limits only the number of entries, and continues
+// after the last entry that the request has when it returns.
+func limitSize(r *hraft.AppendEntriesRequest) {
+	size := 0
+	for i, entry := range r.Entries {
+		size += len(entry.Data) + entryFraming
+		if i > 0 && size > maxAppendBytes {
+			r.Entries = r.Entries[:i]
+			r.LeaderCommitIndex = min(r.LeaderCommitIndex, entry.Index-1) // the member's later entries may be of another leader
+			return
+		}
+	}
 }
 
 // announce tells a member that the last entry that it has stored is committed, if it is,
