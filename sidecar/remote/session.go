@@ -248,6 +248,8 @@ func (c *session) take(frame wire.Frame, sink func(wire.Frame) error) error {
 		}
 	case wire.SigningKeys:
 		c.source.keysComplete = cmp.Or(f.Complete, c.source.keysComplete)
+	case wire.SnapshotChunk: // confirmations wait behind the chunks, and another node would start from the beginning
+		c.endDoubt()
 	case wire.SnapshotEnd:
 		c.source.keysComplete = 0
 		c.at = f.Position
@@ -537,11 +539,15 @@ func (c *session) said(question, answer wire.Frame) (wire.Frame, error) {
 		return nil, &iam.Error{Code: refusal.Code, Message: refusal.Message}
 	}
 	if _, ok := question.(wire.Confirm); ok {
-		c.mu.Lock()
-		c.doubted = time.Time{}
-		c.mu.Unlock()
+		c.endDoubt()
 	}
 	return answer, nil
+}
+
+func (c *session) endDoubt() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.doubted = time.Time{}
 }
 
 // doubtful returns an error when the node has not been able for long to tell what is
