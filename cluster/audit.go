@@ -148,7 +148,7 @@ func (n *upkeep) fetchRecords(ctx context.Context) error {
 		Range:  recordRange,
 		Append: n.cfg.Audit.Put,
 		Fetch: func(ctx context.Context, m raft.Member, after uint64) ([]iam.AuditRecord, error) {
-			return n.pool.Records(ctx, m.ID, m.Address, after)
+			return n.copies.Records(ctx, m.ID, m.Address, after)
 		},
 	})
 }
@@ -170,7 +170,7 @@ func catchUp[P any](ctx context.Context, n *store, goal uint64, lost *atomic.Boo
 	if lost.Load() {
 		return nil
 	}
-	err := log.CatchUp(ctx, goal, n.ID(), n.raft.Status().Members, n.cfg.Timeout)
+	err := log.CatchUp(ctx, goal, n.ID(), n.raft.Status().Members, peer.PartTime)
 	if errors.Is(err, peer.ErrNoSource) {
 		lost.Store(true)
 		return nil

@@ -60,7 +60,7 @@ func (n *store) remoteHistory(end func() uint64, add func(changes.Part) error) p
 		Append: add,
 		Range:  func(p changes.Part) (from, to uint64) { return uint64(p.Behind), uint64(p.To) },
 		Fetch: func(ctx context.Context, m raft.Member, after uint64) (changes.Part, error) {
-			return n.pool.Changes(ctx, m.ID, m.Address, iam.Index(after))
+			return n.copies.Changes(ctx, m.ID, m.Address, iam.Index(after))
 		},
 	}
 }
@@ -116,7 +116,7 @@ func (n *store) fetchRange(ctx context.Context, after, through iam.Index) (parts
 		after = p.To
 		return nil
 	}
-	err = n.remoteHistory(end, add).CatchUp(ctx, uint64(through), n.ID(), n.raft.Status().Members, n.cfg.Timeout)
+	err = n.remoteHistory(end, add).CatchUp(ctx, uint64(through), n.ID(), n.raft.Status().Members, peer.PartTime)
 	return parts, err
 }
 

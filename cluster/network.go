@@ -48,6 +48,11 @@ func (n *store) openMesh(id string) (_ raft.Network, err error) {
 	n.pool = peer.NewPool(func(ctx context.Context, id, address string) (net.Conn, error) {
 		return n.dialMember(ctx, mesh.RPC, id, address)
 	})
+	n.copies = peer.NewCopyPool(func(ctx context.Context, id, address string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, n.cfg.Timeout)
+		defer cancel()
+		return n.dialMember(ctx, mesh.RPC, id, address)
+	})
 	return raftNetwork{n.mesh.Listener(mesh.Raft), n}, nil
 }
 

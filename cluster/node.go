@@ -189,6 +189,7 @@ func (n *Node) Run(ctx context.Context) error {
 	err = errors.Join(err, n.closeAudit())
 	if n.pool != nil {
 		n.pool.Close()
+		n.copies.Close()
 		n.mesh.Close()
 	}
 	port.end()
@@ -274,6 +275,7 @@ func (n *Node) Close() error {
 	err := errors.Join(n.raft.Close(), n.closeAudit())
 	if n.mesh != nil {
 		n.pool.Close()
+		n.copies.Close()
 		err = errors.Join(err, n.mesh.Close())
 	}
 	return err

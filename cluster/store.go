@@ -35,8 +35,9 @@ type store struct {
 	past    *lineage.History
 	backups *backups
 
-	mesh     *mesh.Mesh // nil for a node that is alone, as is pool
+	mesh     *mesh.Mesh // nil for a node that is alone, as are the pools
 	pool     *peer.Pool
+	copies   *peer.Pool // for large copies, which must not delay or close the connections of pool
 	book     peer.Book
 	admitted func(pki.Identity) error // refuses members that were taken out
 	site     func() string            // that sidecars are told

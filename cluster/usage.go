@@ -23,7 +23,7 @@ type usages struct {
 
 func (n *usages) open() (err error) {
 	n.Meter, err = metering.Open(metering.Config{
-		Dir: filepath.Join(n.cfg.Dir, usageDir), ID: n.ID, View: n.View, Pool: n.pool, Now: n.cfg.Now, Logger: n.log,
+		Dir: filepath.Join(n.cfg.Dir, usageDir), ID: n.ID, View: n.View, Pool: n.pool, Copies: n.copies, Now: n.cfg.Now, Logger: n.log,
 		Members: func() []raft.Member { return n.raft.Status().Members }, Others: n.others, Guard: n.clockGuard,
 	})
 	if err != nil {

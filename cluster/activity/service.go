@@ -40,6 +40,7 @@ type Config struct {
 	Now    func() time.Time
 	Log    *slog.Logger
 	Pool   func() *peer.Pool
+	Copies func() *peer.Pool // for the used actions
 	Others func() []raft.Member
 	Level  func() uint16 // the cluster's feature level
 	// FlushSidecars requests reports from the node's sidecars, and returns the instances that have reported when ctx is done.
@@ -53,7 +54,8 @@ type Service struct {
 	cfg      Config
 	table    *Table
 	summary  *summary.Table
-	instance uint64 // random; identifies this run of the node
+	instance uint64                          // random; identifies this run of the node
+	copier   *peer.Copier[peer.ActionsAfter] // runs pullActions
 
 	// peer.ActionsAfter by node ID: how much of that node's data is merged into this node's
 	actionCursors, summaryCursors sync.Map
@@ -75,6 +77,7 @@ func Open(cfg Config) (*Service, error) {
 	} else if err != nil {
 		cfg.Log.Warn("cannot load the access summary; starting an empty one", "error", err)
 	}
+	s.copier = peer.NewCopier(s.pullActions)
 	return s, nil
 }
 
@@ -104,8 +107,9 @@ func (s *Service) RecordAccess(part iam.AccessSummary) {
 }
 
 // ActionsUsed pulls updates from the other nodes, then returns the merged table and the IDs of the nodes that did not respond.
+// A pull that is not complete by then continues in the background.
 func (s *Service) ActionsUsed(ctx context.Context) (table *Table, silent []string) {
-	return s.table, peer.QueryAll(ctx, s.cfg.Others(), pollTimeout, s.pullActions).Failed()
+	return s.table, peer.QueryAll(ctx, s.cfg.Others(), pollTimeout, s.copier.Await).Failed()
 }
 
 // AccessSummary is like ActionsUsed for the access summary. During a rolling upgrade it queries no node: an unknown query would close
@@ -153,12 +157,12 @@ func (s *Service) flushAndPull(ctx context.Context, m raft.Member) ([]uint64, er
 	return current, err
 }
 
-// pullActions merges a member's new uses and returns the new cursor. Concurrent calls may merge a use twice, which has no effect.
+// pullActions merges a member's new uses and returns the new cursor.
 func (s *Service) pullActions(ctx context.Context, m raft.Member) (peer.ActionsAfter, error) {
 	stored, _ := s.actionCursors.Load(m.ID)
 	cursor, _ := stored.(peer.ActionsAfter)
 	for {
-		part, err := s.cfg.Pool().ActionsUsed(ctx, m.ID, m.Address, cursor)
+		part, err := s.cfg.Copies().ActionsUsed(ctx, m.ID, m.Address, cursor)
 		if err != nil {
 			return cursor, err
 		}
@@ -239,6 +243,7 @@ func (s *Service) Run(ctx context.Context) error {
 		case <-access.C:
 			s.AccessSummary(ctx)
 		case <-ctx.Done():
+			s.copier.Close()
 			if s.saveActions() {
 				self.Ended = max(self.Seen, now())
 				s.summary.MergeReporter(self)

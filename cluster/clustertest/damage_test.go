@@ -118,7 +118,7 @@ func TestAHistoryFileIsFetchedFromAnotherNode(t *testing.T) {
 			if _, err := n.ReadHistory(); err == nil {
 				t.Errorf("%s: the history is read without an error", name)
 			}
-			time.Sleep(10 * time.Second)
+			time.Sleep(15 * time.Second) // a copy ends after ten silent seconds
 			if d := n.Faults().DamagedHistory; len(d) != 1 || d[0].Path != path || d[0].RepairError == "" || d[0].Missing != (name == "deleted") {
 				t.Errorf("%s: the node reports %+v", name, d)
 			}

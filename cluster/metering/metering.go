@@ -28,6 +28,7 @@ type Config struct {
 	Members func() []raft.Member
 	Others  func() []raft.Member // the members that Pool reaches
 	Pool    *peer.Pool
+	Copies  *peer.Pool // for the daily totals
 	Now     func() time.Time
 	Guard   *clockguard.Guard
 	Logger  *slog.Logger
@@ -39,6 +40,7 @@ type Meter struct {
 	table   *usage.Table
 	totals  *usage.Totals
 	buckets *usage.Buckets
+	copier  *peer.Copier[string] // runs syncTotalsWith
 }
 
 const (
@@ -69,6 +71,7 @@ func Open(node Config) (*Meter, error) {
 	if err := errors.Join(failed[:]...); err != nil {
 		node.Logger.Warn("some usage data cannot be read", "error", err)
 	}
+	n.copier = peer.NewCopier(n.syncTotalsWith)
 	return n, nil
 }
 
@@ -152,7 +155,7 @@ func (n *Meter) Usage(ctx context.Context, q iam.UsageOf) (all []iam.Usage, sile
 	}
 	resume := turn.Pause(ctx)
 	responses := peer.QueryAll(ctx, n.node.Others(), usageQueryTimeout, func(ctx context.Context, m raft.Member) (r response, err error) {
-		if r.source, err = n.syncTotalsWith(ctx, m); err == nil {
+		if r.source, err = n.copier.Await(ctx, m); err == nil {
 			r.rows, err = n.node.Pool.Usage(ctx, m.ID, m.Address, q)
 		}
 		return r, err
@@ -185,9 +188,9 @@ func idsOf(members []raft.Member) (ids []string) {
 	return ids
 }
 
-// syncTotals synchronizes the daily totals with all members that respond in time.
-func (n *Meter) syncTotals(ctx context.Context, timeout time.Duration) {
-	peer.QueryAll(ctx, n.node.Others(), timeout, n.syncTotalsWith) // on failure, the next call retries
+// syncTotals synchronizes the daily totals with all members, and waits briefly for the result.
+func (n *Meter) syncTotals(ctx context.Context) {
+	peer.QueryAll(ctx, n.node.Others(), briefSyncTimeout, n.copier.Await) // on failure, the next call retries
 }
 
 // syncTotalsWith returns the ID of the member's own source of usage, or "" while nodes do not copy their totals.
@@ -196,7 +199,7 @@ func (n *Meter) syncTotalsWith(ctx context.Context, m raft.Member) (source strin
 		return "", nil
 	}
 	return n.totals.Sync(iam.At(n.node.Now()), func(request usage.Exchange) (usage.Exchange, error) {
-		return n.node.Pool.ExchangeUsage(ctx, m.ID, m.Address, request)
+		return n.node.Copies.ExchangeUsage(ctx, m.ID, m.Address, request)
 	})
 }
 
@@ -204,7 +207,7 @@ func (n *Meter) syncTotalsWith(ctx context.Context, m raft.Member) (source strin
 func (n *Meter) ExportUsage(ctx context.Context, local bool) []usage.Update {
 	n.save(ctx, false)
 	if !local {
-		n.syncTotals(ctx, briefSyncTimeout)
+		n.syncTotals(ctx)
 	}
 	return n.totals.Export()
 }
@@ -233,14 +236,17 @@ func (n *Meter) RunMeter(ctx context.Context) error {
 		case <-due.C:
 		case <-ctx.Done():
 			n.save(ctx, true)
-			n.syncTotals(context.WithoutCancel(ctx), briefSyncTimeout)
+			n.syncTotals(context.WithoutCancel(ctx))
+			n.copier.Close()
 			return ctx.Err()
 		}
 		began := time.Now()
 		changed := n.save(ctx, false)
 		due.Reset(min(max(100*time.Since(began), minUsageSaveInterval), maxUsageSaveInterval))
 		if changed || time.Since(synced) >= idleSyncInterval {
-			n.syncTotals(ctx, usageQueryTimeout)
+			for _, m := range n.node.Others() {
+				n.copier.Start(m)
+			}
 			synced = time.Now()
 		}
 	}

@@ -28,6 +28,8 @@ var ErrNoAnswer = errors.New("peer: no response")
 type Pool struct {
 	dial func(ctx context.Context, id, address string) (net.Conn, error)
 
+	isForCopies bool // see [NewCopyPool]
+
 	mu      sync.Mutex
 	clients map[string]*client // by address
 	closed  bool
@@ -37,21 +39,31 @@ type client struct {
 	ready chan struct{} // closed when rpc or err is set
 	rpc   *rpc.Client
 	err   error
-	dead  atomic.Bool // nothing can be sent any more
+	dead  atomic.Bool               // nothing can be sent any more
+	moved atomic.Pointer[time.Time] // when the other node last sent data, or accepted a piece of a large request
 
 	proposals proposals
 }
 
-// watched notices the end of a connection, which rpc.Client keeps to itself.
+// watched notices the progress and the end of a connection, which rpc.Client keeps to itself.
 type watched struct {
 	net.Conn
-	dead *atomic.Bool
+	client *client
 }
 
 func (w watched) Read(b []byte) (int, error) {
 	n, err := w.Conn.Read(b)
 	if err != nil {
-		w.dead.Store(true)
+		w.client.dead.Store(true)
+	}
+	w.client.moved.Store(new(time.Now()))
+	return n, err
+}
+
+func (w watched) Write(b []byte) (int, error) {
+	n, err := w.Conn.Write(b)
+	if n == writeSize { // a small request fits into the kernel's buffer even if the other node is silent
+		w.client.moved.Store(new(time.Now()))
 	}
 	return n, err
 }
@@ -120,7 +132,8 @@ func (p *Pool) connect(ctx context.Context, id, address string, c *client) {
 		p.drop(id+"@"+address, c)
 		return
 	}
-	c.rpc = rpc.NewClient(watched{bounded{conn}, &c.dead})
+	c.moved.Store(new(time.Now()))
+	c.rpc = rpc.NewClient(bounded{watched{conn, c}})
 }
 
 // drop forgets a connection that is of no use.
@@ -142,19 +155,39 @@ func (p *Pool) call(ctx context.Context, giveUp <-chan struct{}, id, address, qu
 	if err != nil {
 		return err
 	}
+	var silent <-chan time.Time
+	if p.isForCopies {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, PartTime)
+		defer cancel()
+		silent = time.After(maxSilence)
+	}
 	answered := make(chan *rpc.Call, 1)
 	go c.rpc.Go(serviceName+"."+question, args, reply, answered) // ends when the question is written, or cannot be
-	select {
-	case call := <-answered:
-		if call.Error == nil {
-			return nil
+	for err == nil {
+		select {
+		case call := <-answered:
+			if call.Error == nil {
+				return nil
+			}
+			if _, is := errors.AsType[rpc.ServerError](call.Error); is && p.isForCopies { // the other copies continue
+				return fmt.Errorf("%w: %w", ErrNoAnswer, call.Error)
+			}
+			err = call.Error
+		case <-silent:
+			left := maxSilence - time.Since(*c.moved.Load())
+			silent = time.After(left)
+			if left <= 0 {
+				err = errSilent
+			}
+		case <-giveUp:
+			return p.leave(ctx, id, address, c)
+		case <-ctx.Done():
+			return p.leave(ctx, id, address, c)
 		}
-		p.drop(id+"@"+address, c)
-		return fmt.Errorf("%w: %w", ErrNoAnswer, call.Error)
-	case <-giveUp:
-	case <-ctx.Done():
 	}
-	return p.leave(ctx, id, address, c)
+	p.drop(id+"@"+address, c)
+	return fmt.Errorf("%w: %w", ErrNoAnswer, err)
 }
 
 // alive returns a connection to a node that has not ended as far as is known. The error

@@ -14,10 +14,11 @@ import (
 )
 
 const (
-	// maxExchangeSize is the approximate maximum size of the totals in one message, in bytes.
-	maxExchangeSize = 4 << 20
+	// maxExchangeSize is the approximate maximum size of the totals in one message, in bytes. All members can send one over
+	// the same slow link at once.
+	maxExchangeSize = 1 << 20
 	// maxExchanges is the maximum number of round trips of one [Totals.Sync]. The next call continues.
-	maxExchanges = 16
+	maxExchanges = 64
 )
 
 // DayTotals are the totals of one source for one day.
