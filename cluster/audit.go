@@ -143,7 +143,13 @@ func (n *upkeep) fetchRecords(ctx context.Context) error {
 	if latest == nil {
 		return nil
 	}
-	return catchUp(ctx, n.store, latest.Audit().Head.Sequence, &n.replica.recordsLost, peer.DerivedLog[[]iam.AuditRecord]{
+	goal := latest.Audit().Head.Sequence
+	if n.cfg.Audit.Place().Sequence >= goal || n.replica.recordsLost.Load() {
+		n.auditBehind.Store(nil)
+		return nil
+	}
+	n.auditBehind.CompareAndSwap(nil, new(time.Now()))
+	return catchUp(ctx, n.store, goal, &n.replica.recordsLost, peer.DerivedLog[[]iam.AuditRecord]{
 		End:    func() uint64 { return n.cfg.Audit.Place().Sequence },
 		Range:  recordRange,
 		Append: n.cfg.Audit.Put,
@@ -151,6 +157,12 @@ func (n *upkeep) fetchRecords(ctx context.Context) error {
 			return n.copies.Records(ctx, m.ID, m.Address, after)
 		},
 	})
+}
+
+// IsAuditIncomplete reports whether this node's audit log has lacked the newest records for a minute.
+func (n *store) IsAuditIncomplete() bool {
+	since := n.auditBehind.Load()
+	return since != nil && time.Since(*since) >= time.Minute
 }
 
 // recordRange returns the sequence numbers that records cover, (from, to].

@@ -26,9 +26,14 @@ func (n *store) Faults() peer.Faults {
 	if err := n.replica.Err(); err != nil {
 		f.HistoryError = err.Error()
 	}
-	if n.cfg.FindDrift != nil {
-		f.Drift = health.Encode(n.cfg.FindDrift(), iam.MaxStatusText)
+	var found []health.Finding
+	if n.IsAuditIncomplete() {
+		found = health.AuditLogIncomplete.When("its audit log has lacked the newest records for more than a minute")
 	}
+	if n.cfg.FindDrift != nil {
+		found = append(found, n.cfg.FindDrift()...)
+	}
+	f.Drift = health.Encode(found, iam.MaxStatusText)
 	if isFailing := n.isForwardingFailing.Load(); isFailing != nil {
 		f.ForwardingFails = (*isFailing)()
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/doorward/doorward/cluster/feed"
 	"github.com/doorward/doorward/cluster/lineage"
@@ -47,14 +48,15 @@ type store struct {
 	checkClock          func() error                // see [selfCheck.rejectWrongClock]
 	clockGuard          *clockguard.Guard
 
-	refusal    atomic.Pointer[[]health.Finding] // why writes fail, through any node; see selfCheck
-	unrecorded atomic.Pointer[string]           // why the audit log cannot be written; see auditLoop
-	diverged   atomic.Bool                      // its state is not that of the others
-	joining    atomic.Pointer[string]           // why it has not been let into a store yet
-	removed    chan struct{}                    // closed when the node is no member any longer
-	removing   sync.Once
-	removeErr  error // of removing
-	removal    error // why the node stops; set before removed is closed
+	refusal     atomic.Pointer[[]health.Finding] // why writes fail, through any node; see selfCheck
+	unrecorded  atomic.Pointer[string]           // why the audit log cannot be written; see auditLoop
+	auditBehind atomic.Pointer[time.Time]        // since when the audit log lacks records of the state; nil if it does not
+	diverged    atomic.Bool                      // its state is not that of the others
+	joining     atomic.Pointer[string]           // why it has not been let into a store yet
+	removed     chan struct{}                    // closed when the node is no member any longer
+	removing    sync.Once
+	removeErr   error // of removing
+	removal     error // why the node stops; set before removed is closed
 }
 
 func storeOf(cfg Config) (s *store, err error) {

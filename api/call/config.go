@@ -101,6 +101,8 @@ type Config struct {
 	// Audit keeps a record of every call of somebody who was authenticated; default:
 	// none. While it cannot be written, nothing is changed.
 	Audit nodeapi.Auditor
+	// IsAuditIncomplete reports whether this node has yet to copy the newest audit records. Default: it has them.
+	IsAuditIncomplete func() bool
 	// History is what was changed; nil: this node keeps none.
 	History nodeapi.History
 	// AuditChangesOnly leaves out calls that succeeded and only read.
@@ -177,6 +179,9 @@ func (c *Config) complete() error {
 	}
 	if c.Stale == nil {
 		c.Stale = func() error { return nil }
+	}
+	if c.IsAuditIncomplete == nil {
+		c.IsAuditIncomplete = func() bool { return false }
 	}
 	if c.Informed == nil {
 		c.Informed = func() bool { return true }

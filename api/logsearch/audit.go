@@ -41,7 +41,7 @@ func ReadAudit(c *call.Call) (*v1.AuditLog, error) {
 		return nil, err
 	}
 	c.Follow(auditFilter(c), first)
-	return &v1.AuditLog{Entries: append([]audit.Entry{}, entries...), Next: next, Sequence: sequence, Head: head.String()}, nil
+	return &v1.AuditLog{Entries: append([]audit.Entry{}, entries...), Next: next, Sequence: sequence, Head: head.String(), Incomplete: c.Node.IsAuditIncomplete()}, nil
 }
 
 // auditHead flushes recent calls to the audit log, and returns the sequence number and hash of the last record.

@@ -61,6 +61,8 @@ type AuditLog struct {
 	// Sequence and Head identify the newest record.
 	Sequence uint64 `json:"sequence"`
 	Head     string `json:"head"`
+	// Incomplete is set if the node's audit log has lacked the cluster's newest records for a minute.
+	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 // Settings holds the store's settings, with defaults filled in. The JSON names are documented and must not change.

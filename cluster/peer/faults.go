@@ -22,7 +22,7 @@ type Faults struct {
 	HistoryError string
 	// ForwardingFails is set if the node leads, and cannot forward the audit log. The error stays in its log, because a URL can be a secret.
 	ForwardingFails bool
-	// Drift reports the conditions of the process, such as a replaced binary, with one line "CODE: CAUSE" for each health condition.
+	// Drift reports further conditions, such as a replaced binary, with one line "CODE: CAUSE" for each health condition.
 	Drift string
 }
 

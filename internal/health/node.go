@@ -97,6 +97,12 @@ var (
 		Summary: "Changes fail at this node, or are missing from its audit log.",
 		Remedy:  "Fix the disk or the audit directory, and restart the node if the message asks for that.",
 	})
+	AuditLogIncomplete = declare(Condition{
+		Code: "audit_log_incomplete", Component: Node, Severity: Warning,
+		Title:   "The audit log of a node is incomplete",
+		Summary: "Searches at this node omit the newest records. A takeover at this node can lose them.",
+		Remedy:  "Read the audit log at another node until this node has copied it. If the copy makes no progress, check this node's log and its network.",
+	})
 	AuditForwardingFailing = declare(Condition{
 		Code: "audit_forwarding_failing", Component: Node, Severity: Warning, Alert: "DoorwardAuditNotForwarded",
 		Title:   "The audit log is not forwarded",

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/cluster/clustertest"
 	"github.com/doorward/doorward/internal/health"
@@ -112,6 +113,25 @@ var diskRows = []row{{
 		return free
 	},
 	want: conditions{health.HistoryUnwritable},
+}, {
+	name: "a node that has installed a snapshot cannot copy the audit log, because large packets are lost", nodes: 3, tune: clustertest.ShortLogs,
+	cause: func(s *site) func() {
+		s.stop(2)
+		s.FillAuditLog()
+		s.Network().LimitPackets(s.Node(2).Host(), 16_000)
+		s.start(2)
+		time.Sleep(45 * time.Second)
+		return s.Heal
+	},
+	harm: func(s *site) error {
+		var log v1.AuditLog
+		s.must(s.callV1(s.root, s.api(2), "GET /v1/audit", nil, &log))
+		if log.Incomplete {
+			return errors.New("the newest records are missing")
+		}
+		return nil
+	},
+	want: conditions{health.AuditLogIncomplete},
 }, {
 	name: "the leader's snapshot is damaged, and it cannot write another", tune: clustertest.ShortLogs,
 	cause: func(s *site) func() {
