@@ -207,6 +207,9 @@ func (r *route) answer(c *call.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if r.maxBody > call.MaxBody {
+		defer c.RenewTimeout()() // the upload does not count
+	}
 	if r.service != "" {
 		if err := c.Authenticate(sigv4.HashBody(body), r.service); err != nil {
 			return nil, err

@@ -91,6 +91,7 @@ func (a *app) newImporter(use, short, long, example string, read reader) *cobra.
 	}
 	cmd := &cobra.Command{
 		Use: use, Short: short, Long: long, Example: "  " + example, Args: takes,
+		PreRun: a.allowUpload,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			content, err := a.contentOf(args)
 			if err != nil {

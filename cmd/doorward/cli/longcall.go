@@ -17,6 +17,16 @@ func (a *app) allowLongCall(cmd *cobra.Command, _ []string) {
 	}
 }
 
+// uploadTime is how long a node waits for the body of a request.
+const uploadTime = 30 * time.Second
+
+// allowUpload adds uploadTime to the default of --timeout, for a command that sends a large request.
+func (a *app) allowUpload(cmd *cobra.Command, _ []string) {
+	if !cmd.Flags().Changed("timeout") {
+		a.timeout += uploadTime
+	}
+}
+
 // showElapsed shows on a terminal how long a call has been running, from its first second until end is called.
 func (a *app) showElapsed(verb string) (end func()) {
 	p := a.progress(verb, 0, func(seconds int64) string { return fmt.Sprintf("(%d s)", seconds) })
