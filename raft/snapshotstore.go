@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -32,6 +33,7 @@ type snapshotStore struct {
 	log  *logStore
 	last atomic.Uint64 // entry of the newest, zero if there is none
 
+	creating   sync.Mutex // held by Create
 	completing sync.Mutex // a snapshot of this node and one of the leader can be completed at once
 
 	newest atomic.Value                   // string: its ID
@@ -42,11 +44,25 @@ type snapshotStore struct {
 
 // Create begins a snapshot.
 func (s *snapshotStore) Create(version hraft.SnapshotVersion, index, term uint64, servers hraft.Configuration, serversIndex uint64, t hraft.Transport) (hraft.SnapshotSink, error) {
+	s.creating.Lock()
+	defer s.creating.Unlock()
 	sink, err := s.SnapshotStore.Create(version, index, term, servers, serversIndex, t)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, s.removeStatelessLocked(index, term))
 	}
 	return &snapshotSink{sink, s, index, term, configuration{serversIndex, servers.Servers}}, nil
+}
+
+// removeStatelessLocked deletes the folder of a failed Create, whose name the library does not return. The folder of a
+// snapshot in progress has a state file, which the library creates last.
+func (s *snapshotStore) removeStatelessLocked(index, term uint64) error {
+	names, err := fs.Glob(os.DirFS(s.dir), fmt.Sprintf("%d-%d-*.tmp", term, index))
+	for _, name := range names {
+		if folder := filepath.Join(s.dir, name); isMissing(filepath.Join(folder, stateFile)) {
+			err = errors.Join(err, os.RemoveAll(folder))
+		}
+	}
+	return err
 }
 
 type snapshotSink struct {
@@ -65,10 +81,18 @@ func (k *snapshotSink) Write(p []byte) (n int, err error) {
 	return n, err
 }
 
+// Cancel deletes the unfinished snapshot. The library leaves its folder if it cannot write, as on a full disk.
+func (k *snapshotSink) Cancel() error {
+	err := k.SnapshotSink.Cancel()
+	folder := filepath.Join(k.store.dir, k.ID()+".tmp")
+	_ = os.Truncate(filepath.Join(folder, stateFile), 0) // frees the space even if the library has left the file open
+	return errors.Join(err, os.RemoveAll(folder))
+}
+
 // Close makes the snapshot valid and durable.
 func (k *snapshotSink) Close() error {
 	if err := k.store.disk.timed(OpSnapshotClose, k.SnapshotSink.Close); err != nil {
-		return err
+		return errors.Join(err, k.Cancel())
 	}
 	if err := sumMeta(k.store.dir, k.ID()); err != nil {
 		return err
