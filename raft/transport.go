@@ -53,17 +53,17 @@ func newTransport(network Network, id string, gate gate, log hclog.Logger) trans
 		_, alone := hraft.NewInmemTransport(joinAddress(id, "local"))
 		return alone
 	}
-	closed := make(chan struct{})
+	open, end := context.WithCancel(context.Background())
 	inner := hraft.NewNetworkTransportWithConfig(&hraft.NetworkTransportConfig{
 		Logger:  log,
-		Stream:  stream{network, id, closed},
+		Stream:  stream{network, id, open},
 		MaxPool: maxPool,
 		// 1 switches pipelining off: with it, a follower that refuses an entry can stop
 		// being replicated to for good (hashicorp/raft#612).
 		MaxRPCsInFlight: 1,
 		Timeout:         ioTimeout,
 	})
-	t := &serialTransport{NetworkTransport: inner, gate: gate, requests: make(chan hraft.RPC), closed: closed}
+	t := &serialTransport{NetworkTransport: inner, gate: gate, requests: make(chan hraft.RPC), closed: open.Done(), end: end}
 	go t.pass() // ended by Close
 	return t
 }
@@ -75,8 +75,9 @@ type serialTransport struct {
 	*hraft.NetworkTransport
 	gate     gate
 	requests chan hraft.RPC
-	closed   chan struct{}
-	once     sync.Once // closes
+	closed   <-chan struct{}
+	end      context.CancelFunc // closes closed and the connections
+	once     sync.Once          // closes
 
 	replication replication
 }
@@ -245,7 +246,7 @@ func passOver(rpc hraft.RPC, r *hraft.InstallSnapshotRequest) {
 // Close ends all connections. It may be called again, and at the same time.
 func (t *serialTransport) Close() (err error) {
 	t.once.Do(func() {
-		close(t.closed)
+		t.end()
 		t.CloseStreams()
 		err = t.NetworkTransport.Close()
 	})
@@ -255,8 +256,17 @@ func (t *serialTransport) Close() (err error) {
 // stream adapts a [Network] to the library.
 type stream struct {
 	Network
-	id     string
-	closed <-chan struct{}
+	id   string
+	open context.Context // ends when the transport is closed
+}
+
+// Accept returns the next connection from another node.
+func (s stream) Accept() (net.Conn, error) {
+	conn, err := s.Network.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return closeWith(s.open, conn), nil
 }
 
 type peerAddr string
@@ -272,13 +282,15 @@ func (s stream) Addr() net.Addr {
 // Dial connects to a member. The library goes on dialling after it has closed its
 // transport; a node that has stopped itself must not be heard, though.
 func (s stream) Dial(a hraft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	select {
-	case <-s.closed:
+	if s.open.Err() != nil {
 		return nil, net.ErrClosed
-	default:
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	ctx, cancel := context.WithTimeout(s.open, timeout)
 	defer cancel()
 	id, address := splitAddress(a)
-	return s.DialPeer(ctx, id, address)
+	conn, err := s.DialPeer(ctx, id, address)
+	if err != nil {
+		return nil, err
+	}
+	return closeWith(s.open, conn), nil
 }
