@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -92,6 +93,13 @@ func (n *Node) members() []Member {
 func (n *Node) admitted() bool {
 	r, err := n.ready()
 	return err == nil && len(r.GetConfiguration().Configuration().Servers) > 0
+}
+
+func (n *Node) isVoter() bool {
+	r, err := n.ready()
+	return err == nil && slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s hraft.Server) bool {
+		return string(s.ID) == n.id && s.Suffrage == hraft.Voter
+	})
 }
 
 // ErrMember: the membership change does not apply to the configuration there is.

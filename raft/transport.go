@@ -56,7 +56,7 @@ func newTransport(network Network, id string, gate gate, log hclog.Logger) trans
 	open, end := context.WithCancel(context.Background())
 	inner := hraft.NewNetworkTransportWithConfig(&hraft.NetworkTransportConfig{
 		Logger:  log,
-		Stream:  stream{network, id, open},
+		Stream:  stream{network, id, open, gate},
 		MaxPool: maxPool,
 		// 1 switches pipelining off: with it, a follower that refuses an entry can stop
 		// being replicated to for good (hashicorp/raft#612).
@@ -87,6 +87,8 @@ type serialTransport struct {
 type gate interface {
 	// admitted reports whether the node belongs to a cluster.
 	admitted() bool
+	// isVoter reports whether the node has a vote in the newest configuration that it has.
+	isVoter() bool
 	// covered returns the last entry that the newest snapshot has and the state machine
 	// too; zero if there is none.
 	covered() uint64
@@ -258,6 +260,7 @@ type stream struct {
 	Network
 	id   string
 	open context.Context // ends when the transport is closed
+	gate gate
 }
 
 // Accept returns the next connection from another node.
@@ -266,7 +269,7 @@ func (s stream) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return closeWith(s.open, conn), nil
+	return &acceptedConn{Conn: closeWith(s.open, conn), isVoter: s.gate.isVoter}, nil
 }
 
 type peerAddr string

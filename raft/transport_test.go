@@ -29,6 +29,7 @@ func (loopback) DialPeer(ctx context.Context, id, address string) (net.Conn, err
 type everybody struct{}
 
 func (everybody) admitted() bool                     { return true }
+func (everybody) isVoter() bool                      { return true }
 func (everybody) covered() uint64                    { return 0 }
 func (everybody) hasEntry(uint64, uint64) bool       { return false }
 func (everybody) rests(uint64, uint64) bool          { return false }

@@ -6,7 +6,7 @@ import "time"
 const Megabit = 125_000
 
 // packetSize is how many bytes a connection sends over a slow link before the next connection has its turn.
-const packetSize = 4 << 10
+const packetSize = 1500
 
 // link connects one host with all others. Its connections share the rate of each direction equally, as with TCP.
 type link struct {
