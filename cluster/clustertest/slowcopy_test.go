@@ -20,18 +20,24 @@ func withRecords(c *cluster.Config) {
 	c.History = changes.New(filepath.Join(c.Dir, "history"), changes.Retention{})
 }
 
-// Each copy stays below the window of a connection; see [WithHistory].
+// Copies that run at the same time stay below the window of a connection; see [WithHistory].
 func TestCopiesCompleteOverASlowLinkBesideChanges(t *testing.T) {
 	tier.CI(t)
-	for name, fill := range map[string]func(leader *Node) (isCopied func(*Node) bool){
-		"the audit log": fillAuditLog, "the history": fillHistory, "usage totals": fillUsage, "used actions": fillActions,
+	for name, row := range map[string]struct {
+		fill func(leader *Node) (isCopied func(*Node) bool)
+		rate int
+	}{
+		"the audit log": {fillAuditLog, Megabit / 4},
+		"the history":   {fillHistory, Megabit / 4},
+		"usage totals":  {fillUsage, Megabit},
+		"used actions":  {fillActions, Megabit / 4},
 	} {
 		t.Run(name, func(t *testing.T) {
 			within(t, 3, withRecords, func(t *testing.T, w *World) {
 				leader, slow := w.Leader(), w.Follower()
 				slow.Stop()
-				isCopied := fill(leader)
-				w.net.LimitRate(slow.host, Megabit/4)
+				isCopied := row.fill(leader)
+				w.net.LimitRate(slow.host, row.rate)
 				slow.Restart()
 				goal := leader.View().Index()
 				w.Await("the node has the state", time.Minute, func() bool { return slow.View().Index() >= goal })
@@ -72,12 +78,20 @@ func fillHistory(leader *Node) func(*Node) bool {
 	}
 }
 
-// fillUsage also queries the usage, which must not restart the copy.
+func randomText(parts int) (text string) {
+	for range parts {
+		text += rand.Text()
+	}
+	return text
+}
+
+// fillUsage exceeds the window, from which totals would arrive even after their sender has given up. It also queries the usage,
+// which must not restart the copy.
 func fillUsage(leader *Node) func(*Node) bool {
 	hour := iam.At(time.Now()).Hour()
-	rows := make([]iam.Usage, 8000)
+	rows := make([]iam.Usage, 9000)
 	for i := range rows {
-		rows[i] = iam.Usage{Hour: hour, Account: iam.FirstAccount, Bucket: rand.Text() + rand.Text(), Kind: iam.UsageRead, Requests: 1}
+		rows[i] = iam.Usage{Hour: hour, Account: iam.FirstAccount, Bucket: randomText(11), Kind: iam.UsageRead, Requests: 1}
 	}
 	leader.RecordUsage(rows)
 	time.Sleep(10 * time.Second)
