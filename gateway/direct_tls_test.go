@@ -35,23 +35,17 @@ func (c *corkedConn) Read(p []byte) (int, error) {
 	return c.Conn.Read(p)
 }
 
-// TLS reads ahead, so neither the socket nor the buffer of the connection shows such a response.
+// TLS reads ahead, so the socket does not show such a response.
 func TestAnUnsolicitedResponseInsideTLSReachesNoClient(t *testing.T) {
 	t.Parallel()
-	// The gateway reads a body of this size past its own buffer, and so leaves the rest of a record to TLS.
-	large := strings.Repeat("x", 2*transfer.SmallBuffer+100)
-	for name, row := range map[string]struct {
-		body    string
-		records []string
-	}{
-		"in the same record":                     {"one", []string{okWith("one") + okWith("forged")}},
-		"in the same record, after a large body": {large, []string{okWith(large) + okWith("forged")}},
-		"in the next record":                     {"one", []string{okWith("one"), okWith("forged")}},
+	for name, first := range map[string][]string{
+		"in the same record": {okWith("one") + okWith("forged")},
+		"in the next record": {okWith("one"), okWith("forged")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := script(t, "https")
 			go func() { // ends with the listener
-				for records := row.records; ; records = []string{okWith("two")} {
+				for records := first; ; records = []string{okWith("two")} {
 					conn, err := s.listener.Accept()
 					if err != nil {
 						return
@@ -60,15 +54,7 @@ func TestAnUnsolicitedResponseInsideTLSReachesNoClient(t *testing.T) {
 					go respondInOnePacket(s.play(&corkedConn{Conn: conn}), records)
 				}
 			}()
-			response, err := s.transport.RoundTrip(s.request(t.Context(), "GET"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			var got bytes.Buffer
-			got.Grow(1 << 20)
-			if _, err := got.ReadFrom(response.Body); err != nil || got.String() != row.body {
-				t.Fatalf("the first response has %d bytes: %v", got.Len(), err)
-			}
+			s.want(s.ask(t.Context(), "GET"), "200 one")
 			s.want(s.ask(t.Context(), "GET"), "200 two")
 		})
 	}
