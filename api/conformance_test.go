@@ -93,6 +93,11 @@ var deviations = map[string][]string{
 	`a provider that cannot be reached is answered with the reason`: {
 		"IAMCreateOpenIDConnectProvider_thumbprint_autofetch_communication_error",
 	},
+	`an LDAP user's name can contain a space, so such a name is looked up`: {
+		"IAMListUserTags_invalid_user_name",
+		"IAMTagUser_invalid_user_name",
+		"IAMUntagUser_invalid_user_name",
+	},
 	`an issuer may have a port`: {
 		"IAMCreateOpenIDConnectProvider_invalid_url",
 	},
