@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
+	"log"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -86,6 +87,22 @@ func TestTheDirectPathVerifiesTheServersCertificate(t *testing.T) {
 			s.accept().awaitClose()
 			s.want(got, "error: tls: failed to verify certificate")
 		})
+	}
+}
+
+func TestAnUntrustedServerIsUnreachable(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the server received a request") }))
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.StartTLS()
+	defer server.Close()
+	gateway := front(t, nil, func(c *Config) { c.Backend = &url.URL{Scheme: "https", Host: server.Listener.Addr().String()} })
+	as := user(t, "untrusting", everything)
+	for _, method := range []string{"GET", "PUT", "DELETE"} { // directly, and through net/http
+		status, text := send(t, request(t, as, method, gateway, "/bucket/k", sigv4.UnsignedPayload, nil))
+		if status != http.StatusServiceUnavailable || !strings.Contains(text, "cannot be reached") {
+			t.Errorf("%s: %d %s", method, status, text)
+		}
 	}
 }
 
