@@ -32,6 +32,20 @@ func describeOddCharacter(c rune) (what, right string) {
 	return "", ""
 }
 
+// isASCIIName reports whether a value of an element is an action, or begins with the name of a bucket.
+func isASCIIName(element, text string) bool {
+	return element == "Action" || element == "NotAction" || strings.HasPrefix(text, "arn:aws:s3:")
+}
+
+// describeOddInName is [describeOddCharacter] for a name. If such names are ASCII, any other character is odd, such as a Cyrillic о.
+func describeOddInName(c rune, isASCII bool) (what, right string) {
+	what, right = describeOddCharacter(c)
+	if what == "" && isASCII && c > unicode.MaxASCII {
+		return fmt.Sprintf("the character %c (%U)", c, c), "actions and the names of buckets have only ASCII characters"
+	}
+	return what, right
+}
+
 // findOddCharacters finds hard-to-see characters that copy and paste adds to an action, an ARN or a value. Object keys can
 // contain almost any character, so in a key only invisible characters and trailing spaces are reported.
 func (l *linter) findOddCharacters() {
@@ -73,7 +87,8 @@ func (l *linter) checkText(element string, t Text, name int) {
 		return
 	}
 	for i, c := range t.Value {
-		if what, right := describeOddCharacter(c); what != "" && (i < name || isInvisible(c)) {
+		isASCII := isASCIIName(element, t.Value) && i < len(withoutObjectKey(t.Value))
+		if what, right := describeOddInName(c, isASCII); what != "" && (i < name || isInvisible(c)) {
 			l.warn("character", element, t.Pos, right, "%+q has %s, %s", t.Value, what, l.describeRareMatch())
 			return
 		}
