@@ -60,15 +60,21 @@ func (n *Namespace) open(ctx context.Context, namespace *unstructured.Unstructur
 }
 
 // hold ensures that this cluster has the lock, and reports whether the namespace owns the account. The account belongs to the first
-// namespace of this cluster that claimed it, because a recreated namespace may have another owner. If the lock is free, the
-// recorded owner may be a namespace of a former cluster, whose Secret was restored.
+// namespace of this cluster that claimed it, because a recreated namespace may have another owner. The exception is a takeover:
+// an administrator has freed the lock of identities that a former cluster has left.
 func (n *Namespace) hold(ctx context.Context, store *client.Client, namespace *unstructured.Unstructured, owner string) (has bool, err error) {
 	has = namespace != nil && owner == string(namespace.GetUID())
 	lock, err := n.findLock(ctx, store, has)
 	if err != nil {
 		return false, err
 	}
-	if !has && (owner == "" || lock != nil) {
+	isFree := owner == ""
+	if !has && !isFree && lock != nil { // an empty store has a free lock too
+		if isFree, err = n.hasIdentities(ctx, store); err != nil {
+			return false, err
+		}
+	}
+	if isFree {
 		if namespace == nil {
 			return false, fmt.Errorf("there is no namespace %s", n.Name)
 		}
@@ -76,6 +82,7 @@ func (n *Namespace) hold(ctx context.Context, store *client.Client, namespace *u
 		if err := n.claim(ctx, namespace); err != nil {
 			return false, err
 		}
+		n.Log.Info("assigned the account to the namespace", "namespace", n.Name, "uid", namespace.GetUID(), "former_uid", owner)
 		has = true
 	}
 	if lock != nil {

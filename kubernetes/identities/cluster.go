@@ -14,6 +14,16 @@ import (
 // group returns the name of the marker group that is created with the identities of a namespace.
 func (n *Namespace) group() string { return "namespace_" + n.Name }
 
+// source names the set of the namespace's identities.
+func (n *Namespace) source() string { return portable.SetSource("kubernetes-" + n.Name) }
+
+// hasIdentities reports whether the store has identities of the namespace, besides the marker group.
+func (n *Namespace) hasIdentities(ctx context.Context, store *client.Client) (bool, error) {
+	onlyMarker := portable.Document{Format: portable.Format, Source: n.source(), Groups: []portable.Group{{Name: n.group()}}}
+	plan, _, err := client.Do(ctx, store, v1.Import, portable.Import{Document: onlyMarker, Exact: true, Prune: true, DryRun: true})
+	return len(plan.Items) > 1, err
+}
+
 // findLock returns the import that takes the lock of the namespace, or nil if this cluster has the lock. It fails if another cluster
 // has it. Two clusters may have a namespace of the same name and the same account, and each would delete the other's identities. As a
 // lock, the first cluster creates a group in a set of its own, and the store lets no other set have that group. If known is true,

@@ -107,7 +107,7 @@ func (n *Namespace) apply(ctx context.Context, store *client.Client, all resourc
 	in := portable.Import{Exact: true, Prune: true, DryRun: true}
 	for {
 		in.Document = all.document(refused)
-		in.Source = portable.SetSource("kubernetes-" + n.Name)
+		in.Source = n.source()
 		// The store rejects the deletion of everything that a set has created. This group keeps the set non-empty.
 		in.Groups = append(in.Groups, portable.Group{Name: n.group()})
 		in.Kept = nil

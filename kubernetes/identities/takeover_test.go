@@ -124,6 +124,28 @@ func TestARecreatedNamespaceGetsTheAccountWithoutTheAnnotation(t *testing.T) {
 	w.wantNames(w.root, "user/ann")
 }
 
+// The lock is also free in an empty store, as before a restore, and after an administrator has deleted the groups of a deleted namespace.
+func TestAFreeLockGivesARecreatedNamespaceNoAccount(t *testing.T) {
+	w := newWorld(t)
+	w.add("photos", "users ann {}")
+	w.apply("photos", time.Now())
+	if err := w.api.Resource(namespaces).Delete(t.Context(), "photos", meta.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := w.namespace("photos").Apply(t.Context(), time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	w.deleteGroups(markerGroup, lockGroup)
+	w.create("", "v1", "namespaces", "{apiVersion: v1, kind: Namespace, metadata: {name: photos}}")
+	w.add("photos", "users eve {policies: [administrator]}")
+	for range 2 {
+		if _, _, err := w.namespace("photos").Apply(t.Context(), time.Now()); err == nil || !strings.Contains(err.Error(), "remove the annotation") {
+			t.Errorf("the error is %v", err)
+		}
+		w.wantNames(w.root, "")
+	}
+}
+
 func TestNamespacesThatShareASecretClaimItAtOnce(t *testing.T) {
 	w := newWorld(t)
 	w.create("", "v1", "namespaces", "{apiVersion: v1, kind: Namespace, metadata: {name: videos}}")
