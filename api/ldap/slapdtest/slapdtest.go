@@ -23,6 +23,7 @@ const (
 	AliceDN        = "uid=alice,ou=people," + Base
 	BobDN          = "uid=bob,ou=people," + Base
 	DArcyDN        = "uid=d'arcy,ou=people," + Base // a name that IAM does not allow
+	MaryAnnDN      = "uid=mary ann,ou=people," + Base
 	StaffDN        = "cn=Staff,ou=groups," + Base
 
 	// Carol has two uids, carol and zcarol. She is in the group Inner, which is in Outer,
@@ -111,6 +112,13 @@ uid: d'arcy
 cn: D'Arcy
 sn: D
 userPassword: darcy-secret
+
+dn: ` + MaryAnnDN + `
+objectClass: inetOrgPerson
+uid: mary ann
+cn: Mary Ann
+sn: M
+userPassword: mary-secret
 
 dn: ` + InnerDN + `
 objectClass: groupOfNames

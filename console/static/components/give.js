@@ -205,7 +205,6 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
 
   const run = async ({ secretKey: typed, groups, policies, ...rest }) => {
     const { who, bucket: where, prefix, access, ...time } = about(), expires = endOf(time);
-    if (/\s/.test(who)) throw wrong("who", "A name cannot contain spaces. Use a hyphen.");
     if (where) await exists(where);
     const { problem } = where ? await policyOf({ bucket: where, prefix, access, expires }) : { problem: "" };
     if (problem) {
@@ -216,6 +215,7 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
     const grant = where ? { bucket: where, prefix, access: access.split(","), expires: expires || null } : undefined;
     if (!adds && !found && !may("iam:ListUsers")) found = { kind: "user", value: who };
     if (adds || !found) {
+      if (/\s/.test(who)) throw wrong("who", "The name of a new user cannot contain spaces. Use a hyphen.");
       if (!might("iam:CreateUser")) throw wrong("who", `${who} does not exist, and you are not allowed to add users.`);
       return {
         added: await addUser(who, adding.value, grant, {
