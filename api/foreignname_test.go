@@ -58,6 +58,7 @@ func TestAnyLDAPUserCanBeRestricted(t *testing.T) {
 		w.wantReaders(true, session)
 		w.must(w.root, "PutUserPermissionsBoundary", "UserName", name, "PermissionsBoundary", arn)
 		w.wantReaders(false, session)
+		w.want(w.json(w.root, "PUT", "/v1/users/"+url.PathEscape(name)+"/secret-key", `{"secret_key":"Battery-Staple"}`), 400, "ValidationError")
 		w.mustJSON(w.root, "PATCH", "/v1/users/"+url.PathEscape(name), `{"status":"Inactive"}`)
 	}
 }

@@ -85,6 +85,9 @@ func newPasswordKey(c *call.Call, owner iam.Ref, secret string) (*iam.AccessKey,
 	if err != nil {
 		return nil, err
 	}
+	if !form.NameChars(string(id)) && password(c, owner) == nil {
+		return nil, iam.Errorf(iam.ValidationError, "The name %s cannot serve as an access key ID. Create an access key or a service account instead.", id)
+	}
 	warnIfDisabled(c, id)
 	key := &iam.AccessKey{ID: id, Owner: owner, Status: iam.Active, Created: c.Now, Password: true}
 	return key, Seal(c, key, secret)
