@@ -30,8 +30,11 @@ func parseServers(c Config) (servers []server, err error) {
 			return nil, fmt.Errorf("ldap authorities: %w", err)
 		}
 	}
-	shown := printable.WithoutUser(c.URL) // of the whole list, because a password can contain a comma
 	for _, address := range strings.Fields(strings.ReplaceAll(c.URL, ",", " ")) {
+		shown := address
+		if strings.Contains(c.URL, "@") { // a password can contain a comma
+			shown = printable.WithoutUser(c.URL)
+		}
 		at, err := url.Parse(address)
 		if err != nil || at.Hostname() == "" || at.Scheme != "ldap" && at.Scheme != "ldaps" {
 			return nil, fmt.Errorf("ldap url %q: want ldaps://HOST or ldap://HOST", shown)
@@ -47,7 +50,7 @@ func parseServers(c Config) (servers []server, err error) {
 		servers = append(servers, server{at.String(), &tls.Config{MinVersion: tls.VersionTLS12, ServerName: at.Hostname(), RootCAs: roots}})
 	}
 	if len(servers) == 0 {
-		return nil, fmt.Errorf("ldap url %q: want ldaps://HOST or ldap://HOST", shown)
+		return nil, fmt.Errorf("ldap url %q: want ldaps://HOST or ldap://HOST", c.URL)
 	}
 	return servers, nil
 }
