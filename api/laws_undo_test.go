@@ -240,10 +240,33 @@ func (e *escalation) asCaller(c playedCall) credentials {
 	if !ok {
 		return credentials{}
 	}
+	if own := e.workingKeysAtQuota(u); len(own) > 0 {
+		return e.credentialsOf(own[0])
+	}
 	secret, _ := e.store.SealSecret(spareKey, []byte("secret"))
 	key := iam.AccessKey{ID: spareKey, Secret: secret, Owner: u.Ref(), Status: iam.Active, Created: iam.At(e.now())}
 	e.propose(iam.Restore{Records: []iam.Restored{{Change: iam.Change{AccessKey: &key}, Owner: u.ID}}})
 	return credentials{id: spareKey, secret: "secret"}
+}
+
+// workingKeysAtQuota returns the usable keys of a user who has no room for the spare key.
+func (e *escalation) workingKeysAtQuota(u *iam.User) (working []*iam.AccessKey) {
+	v, generated := e.store.View(), 0
+	for k := range v.AccessKeys("") {
+		if !call.SameOwner(k.Owner, u.Ref()) {
+			continue
+		}
+		if !k.Password {
+			generated++
+		}
+		if e.worksIn(v, k) {
+			working = append(working, k)
+		}
+	}
+	if generated < 2 {
+		return nil
+	}
+	return working
 }
 
 // unrestored describes how the store differs from the state before a call that was undone, apart from the documented exceptions.
