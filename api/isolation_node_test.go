@@ -14,8 +14,8 @@ var withoutTenantData = map[string]string{
 	"Store": "newWorldAs sets it", "Secrets": "newWorldAs sets it", "Tokens": "newWorldAs sets it", "History": "newWorldAs sets it", "Now": "newWorldAs sets it",
 	"Cluster": "only the operator's routes use it", "Audit": "TestAnAccountsLogHasWhatConcernedIt tests it",
 	"Readiness": "the node's health", "Informed": "the node's health", "Stale": "the node's health", "CertificateExpires": "the node's health",
-	"Gateways": "only the operator's routes use it",
-	"Forked":   "a time", "UsageGaps": "times", "Metrics": "not a route of the API", "Console": "static files",
+	"Gateways": "only the operator's routes use it", "IsAuditIncomplete": "the node's health",
+	"Forked": "a time", "UsageGaps": "times", "Metrics": "not a route of the API", "Console": "static files",
 	"Notify": "it returns nothing", "Observe": "it returns nothing", "Used": "it returns nothing",
 }
 
