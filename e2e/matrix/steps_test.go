@@ -244,8 +244,8 @@ var steps = slices.Concat(
 		ok("ListServerCertificates", p{}), bad("ListServerCertificates", p{"MaxItems": 0}, "ValidationError"), ok("ListSAMLProviders", p{}),
 		step{As: nobody, Action: "GetAccountPasswordPolicy", Params: p{}, Want: "AccessDenied", Class: "denied"}, gone("GetAccountPasswordPolicy", p{}),
 		ok("ListVirtualMFADevices", p{}), bad("ListVirtualMFADevices", p{"MaxItems": 0}, "ValidationError"),
-		step{As: nobody, Action: "GetLoginProfile", Params: p{"UserName": "ann"}, Want: "AccessDenied", Class: "denied"}, gone("GetLoginProfile", p{"UserName": "ann"}), bad("GetLoginProfile", p{"UserName": "a b"}, "ValidationError"),
-		step{As: nobody, Action: "DeleteLoginProfile", Params: p{"UserName": "ann"}, Want: "AccessDenied", Class: "denied"}, gone("DeleteLoginProfile", p{"UserName": "ann"}), bad("DeleteLoginProfile", p{"UserName": "a b"}, "ValidationError"),
+		step{As: nobody, Action: "GetLoginProfile", Params: p{"UserName": "ann"}, Want: "AccessDenied", Class: "denied"}, gone("GetLoginProfile", p{"UserName": "ann"}), bad("GetLoginProfile", p{"UserName": "a:b"}, "ValidationError"),
+		step{As: nobody, Action: "DeleteLoginProfile", Params: p{"UserName": "ann"}, Want: "AccessDenied", Class: "denied"}, gone("DeleteLoginProfile", p{"UserName": "ann"}), bad("DeleteLoginProfile", p{"UserName": "a:b"}, "ValidationError"),
 		step{As: nobody, Action: "ChangePassword", Params: p{"OldPassword": "old", "NewPassword": "new"}, Want: "AccessDenied", Class: "denied"}, bad("ChangePassword", p{"OldPassword": "old", "NewPassword": strings.Repeat("n", 769)}, "ValidationError"),
 
 		ok("DeleteRole", p{"RoleName": "rol"}), gone("DeleteRole", p{"RoleName": "rol"}), ok("DeleteGroup", p{"GroupName": "grp"}), gone("DeleteGroup", p{"GroupName": "grp"}),
@@ -263,7 +263,7 @@ var wrong = []struct {
 	{"AccountAlias", "A", ""}, {"ClientID", "", ""}, {"ThumbprintList", []string{"short"}, "InvalidInput"},
 	{"TagKeys", []string{""}, ""}, {"Tags", []p{{"Key": "", "Value": "v"}}, ""}, {"VersionId", "1", ""}, {"PermissionsBoundary", "x", ""},
 	{"AccessKeyId", "x", ""}, {"PolicyInputList", []string{"{"}, "MalformedPolicyDocument"}, {"PolicySourceArn", "x", ""},
-	{"PolicyName", "a b", ""}, {"PolicyArn", "x", ""}, {"UserName", "a b", ""}, {"GroupName", "a b", ""}, {"RoleName", "a b", ""},
+	{"PolicyName", "a b", ""}, {"PolicyArn", "x", ""}, {"UserName", "a:b", ""}, {"GroupName", "a b", ""}, {"RoleName", "a b", ""},
 	{"OpenIDConnectProviderArn", "x", ""}, {"InstanceProfileName", "a b", ""},
 }
 
