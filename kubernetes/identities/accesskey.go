@@ -202,7 +202,7 @@ func expire(ctx context.Context, store *client.Client, at string, keys []*v1.Own
 	for _, key := range keys {
 		if !now.Before(end) {
 			_, err = store.DeleteAccessKey(ctx, key.User, key.ID)
-		} else if has, _ := time.Parse(time.RFC3339, ownExpiration(key)); has.Unix() != end.Unix() { // the store reports whole seconds
+		} else if has, _ := time.Parse(time.RFC3339, key.OwnExpiration()); has.Unix() != end.Unix() { // the store reports whole seconds
 			err = setExpiration(ctx, store, key, at)
 		}
 		failed = errors.Join(failed, err)

@@ -79,14 +79,6 @@ func deleteExpired(ctx context.Context, store *client.Client, keys []*v1.OwnedKe
 
 // outlasts reports whether a key has no expiration of its own, or one after end.
 func outlasts(key *v1.OwnedKey, end time.Time) bool {
-	expires, err := time.Parse(time.RFC3339, ownExpiration(key))
+	expires, err := time.Parse(time.RFC3339, key.OwnExpiration())
 	return err != nil || end.Before(expires)
-}
-
-// ownExpiration returns the expiration that a key has without the setting key_max_age, or "".
-func ownExpiration(key *v1.OwnedKey) string {
-	if key.FixedExpires != nil {
-		return *key.FixedExpires
-	}
-	return key.Expires
 }

@@ -66,8 +66,8 @@ func completeTemporaryUser(ctx context.Context, c *client.Client, u createdUser,
 func (a *app) warnKeyExpires(ctx context.Context, c *client.Client, user, id string) {
 	keys, _ := c.ListAccessKeys(ctx, user) // a caller may be allowed to set a secret, but not to list keys
 	for _, k := range keys {
-		if string(k.ID) == id && ownExpiration(k) != "" {
-			a.say("Warning: the new secret keeps the key's expiration, %s. To remove it, first run `doorward user secret %s --remove`.", ownExpiration(k), user)
+		if string(k.ID) == id && k.OwnExpiration() != "" {
+			a.say("Warning: the new secret keeps the key's expiration, %s. To remove it, first run `doorward user secret %s --remove`.", k.OwnExpiration(), user)
 		}
 		if string(k.ID) == id && k.FixedExpires != nil {
 			a.say("The secret expires at %s, because of the setting key_max_age.", k.Expires)
