@@ -91,6 +91,11 @@ func (n *selfCheck) dataLossLoop(ctx context.Context) error {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
+			// The node cannot query the leader now. If it has applied the saved index again, the check needs no query.
+			if at, _ := n.feed.Head(); !recalled && at >= was.Index {
+				n.checkDataLoss(was)
+				recalled = true
+			}
 			if recalled {
 				n.saveProgress()
 			}

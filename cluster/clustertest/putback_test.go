@@ -340,33 +340,87 @@ func TestNobodyLeadsInATermOfWhichAnotherNodeHasEntries(t *testing.T) {
 func TestANodeReportsALostChangeWhoseIndexAnElectionHasTaken(t *testing.T) {
 	tier.CI(t)
 	within(t, 3, nil, func(t *testing.T, w *World) {
+		intact, copies := w.copyFollowers()
+		w.loseChange(intact, copies)
+		w.checkLossIsReported(intact)
+	})
+}
+
+// Before and after the rollback, the node stops before its first periodic check for lost changes.
+func TestANodeReportsALostChangeAfterShortRuns(t *testing.T) {
+	tier.CI(t)
+	within(t, 3, nil, func(t *testing.T, w *World) {
+		intact, copies := w.copyFollowers()
+		intact.Stop()
+		intact.Restart()
+		w.loseChange(intact, copies)
+		intact.MustCreate("later")
+		intact.Stop()
+		intact.Restart()
+		w.checkLossIsReported(intact)
+	})
+}
+
+// Without a leader, a node does not apply its log again, so it stops at an earlier index than the one that it has saved.
+func TestANodeThatStopsBeforeItFindsALeaderReportsNoLoss(t *testing.T) {
+	tier.CI(t)
+	within(t, 3, nil, func(t *testing.T, w *World) {
+		first := w.Leader()
+		first.MustCreate("retained")
 		time.Sleep(noticed)
-		intact := w.Leader()
-		copies := map[*Node]string{}
-		for _, n := range w.Others(intact) {
-			n.Stop()
-			copies[n] = n.Copy()
-			n.Restart()
-			time.Sleep(noticed)
-		}
-		intact.MustCreate("lost")
-		w.Isolate(intact) // or it would hand over
 		for _, n := range w.nodes {
 			n.Stop()
 		}
-		w.Heal()
-		for n, copied := range copies {
-			n.PutBack(copied)
-			n.start()
-		}
-		w.Leader().MustCreate("afterwards")
-		intact.Restart()
-		time.Sleep(noticed)
-		if _, exists := intact.View().User(iam.FirstAccount, "lost"); exists {
-			t.Fatal("the scenario has lost no change")
-		}
-		if !w.tellsLoss() {
-			t.Error("the status does not report the loss")
-		}
+		first.start()
+		time.Sleep(time.Second)
+		first.Stop()
+		w.Verify()
 	})
+}
+
+// copyFollowers returns the leader, and copies of the other nodes' disks.
+func (w *World) copyFollowers() (leader *Node, copies map[*Node]string) {
+	w.t.Helper()
+	time.Sleep(noticed)
+	leader = w.Leader()
+	copies = map[*Node]string{}
+	for _, n := range w.Others(leader) {
+		n.Stop()
+		copies[n] = n.Copy()
+		n.Restart()
+		time.Sleep(noticed)
+	}
+	return leader, copies
+}
+
+// loseChange commits a change, rolls the other nodes back, and restarts the intact node last.
+func (w *World) loseChange(intact *Node, copies map[*Node]string) {
+	w.t.Helper()
+	intact.MustCreate("lost")
+	w.Isolate(intact) // or it would hand over
+	for _, n := range w.nodes {
+		n.Stop()
+	}
+	w.Heal()
+	for n, copied := range copies {
+		n.PutBack(copied)
+		n.start()
+	}
+	// A second election, because the first can reuse the term of the lost change, and the intact node would then keep it.
+	leader := w.Leader()
+	leader.Stop()
+	leader.Restart()
+	w.Leader().MustCreate("afterwards")
+	intact.Restart()
+}
+
+func (w *World) checkLossIsReported(intact *Node) {
+	w.t.Helper()
+	time.Sleep(noticed)
+	if _, exists := intact.View().User(iam.FirstAccount, "lost"); exists {
+		w.t.Fatal("the scenario has lost no change")
+	}
+	if !w.tellsLoss() {
+		w.t.Error("the status does not report the loss")
+	}
 }
