@@ -57,6 +57,23 @@ func TestASuiteRunsEveryPackageThatNamesIt(t *testing.T) {
 	}
 }
 
+// A suite also runs the CI tests of its packages, and any of them can use the latest release.
+func TestASuiteBuildsTheLatestReleaseBeforeItsTests(t *testing.T) {
+	t.Parallel()
+	stubs := map[string]string{"make": `echo "make $*" >>ran`, "tested": `echo "test $DOORWARD_LONG" >>ran`}
+	for _, suite := range tier.Suites {
+		call := "tier." + strings.ToUpper(string(suite[:1])) + string(suite[1:])
+		out, err := runScript(t, stubs, stubbedClone+`
+			echo 'tier.Long(t, `+call+`)' >new/module/b_test.go
+			.ci/test-long `+string(suite)+` >/dev/null
+			cat ran`)
+		before, _, hasTested := strings.Cut(out, "test "+string(suite))
+		if err != nil || !hasTested || !strings.Contains(before, "latest-release") {
+			t.Errorf("the suite %s returns %v, and runs:\n%s", suite, err, out)
+		}
+	}
+}
+
 func TestASuiteThatRunsNothingOrHasAFailedStepFails(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]string{
