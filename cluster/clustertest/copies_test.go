@@ -28,7 +28,8 @@ type copies struct {
 	backup []byte
 	tenant *tenanttest.Tenant
 	keys   []sigv4.Credentials
-	told   bool // a status has said that changes are lost
+	told   bool  // a status has said that changes are lost
+	offset int64 // of the users that the clients worked on in the last rollback
 }
 
 // TestRandomFaultsWithOldCopies draws schedules in which disks are put back to older copies, and the
@@ -103,6 +104,9 @@ func (c *copies) putBack() {
 		c.nodes[i].Stop()
 		c.sleep(2 * time.Second)
 	}
+	// The clients move to new users. If one repeated a lost change, the state would be the same again, with no loss to report.
+	c.offset += users
+	c.load.offset.Store(c.offset)
 	for _, i := range c.random.Perm(len(c.nodes)) {
 		n := c.nodes[i]
 		if copied := c.disks[n]; copied != "" && c.random.IntN(2) == 0 {
@@ -120,6 +124,7 @@ func (c *copies) putBack() {
 		}
 	}
 	c.told = c.told || c.tellsLoss()
+	c.load.offset.Store(0)
 	c.Load(clients, c.random.Uint64())
 }
 

@@ -58,6 +58,7 @@ type load struct {
 	stop     context.CancelFunc
 	clients  sync.WaitGroup
 	last     atomic.Int64 // time of the last acknowledged write, nanoseconds since 1970
+	offset   atomic.Int64 // number of the first user that the clients work on
 }
 
 func (h *load) request() (id [16]byte) {
@@ -93,7 +94,7 @@ func (w *World) StopLoad() {
 const users = 8
 
 func (w *World) operate(ctx context.Context, client int, random *rand.Rand) {
-	in := Input{Op(random.IntN(3)), fmt.Sprint("load", random.IntN(users))}
+	in := Input{Op(random.IntN(3)), fmt.Sprint("load", w.load.offset.Load()+int64(random.IntN(users)))}
 	w.mu.Lock()
 	n := w.nodes[random.IntN(len(w.nodes))]
 	w.mu.Unlock()
