@@ -57,8 +57,8 @@ func TestASuiteRunsEveryPackageThatNamesIt(t *testing.T) {
 	}
 }
 
-// A suite also runs the CI tests of its packages, and any of them can use the latest release.
-func TestASuiteBuildsTheLatestReleaseBeforeItsTests(t *testing.T) {
+// A suite also runs the CI tests of its packages, and any of them can start these programs.
+func TestASuiteBuildsTheCommonProgramsBeforeItsTests(t *testing.T) {
 	t.Parallel()
 	stubs := map[string]string{"make": `echo "make $*" >>ran`, "tested": `echo "test $DOORWARD_LONG" >>ran`}
 	for _, suite := range tier.Suites {
@@ -68,8 +68,13 @@ func TestASuiteBuildsTheLatestReleaseBeforeItsTests(t *testing.T) {
 			.ci/test-long `+string(suite)+` >/dev/null
 			cat ran`)
 		before, _, hasTested := strings.Cut(out, "test "+string(suite))
-		if err != nil || !hasTested || !strings.Contains(before, "latest-release") {
-			t.Errorf("the suite %s returns %v, and runs:\n%s", suite, err, out)
+		if err != nil || !hasTested {
+			t.Fatalf("the suite %s returns %v, and runs:\n%s", suite, err, out)
+		}
+		for _, target := range []string{"build", "builtin-s3", "versitygw", "latest-release"} {
+			if !slices.Contains(strings.Fields(before), target) {
+				t.Errorf("the suite %s does not make %s before its tests", suite, target)
+			}
 		}
 	}
 }
