@@ -75,6 +75,7 @@ func (s *nameScanner) value(t reflect.Type) {
 	case '"':
 		s.string()
 	default:
+		s.at++ // also a misplaced bracket, so that the scan of invalid text ends
 		for s.at < len(s.text) && !bytes.ContainsRune([]byte(",]} \n\t\r"), rune(s.text[s.at])) {
 			s.at++
 		}

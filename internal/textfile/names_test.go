@@ -81,6 +81,7 @@ func TestRandomNamesAreFoundTwiceIfTheyAre(t *testing.T) {
 func FuzzCheckNames(f *testing.F) {
 	f.Add([]byte(`{"users": [{"name": "a\""}], "left": null, "x": -1e5}`))
 	f.Add([]byte(`[[],{},"\\",{"a":1,"a":2}]`))
+	f.Add([]byte(`[}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		err := CheckNames(text, new(people)) // ends, whatever the text is
 		if wrong, ok := errors.AsType[*SyntaxError](err); ok && (wrong.Line > bytes.Count(text, []byte("\n"))+1 || wrong.Column > len(text)) {
