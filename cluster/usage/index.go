@@ -22,10 +22,10 @@ import (
 )
 
 // The file of a day that can no longer change has an index, so that a query reads only the rows of its account, or only sums.
-// An index is derived data: it is rebuilt if it is missing, or if the day's file has changed.
+// An index is derived data: it is rebuilt if it is missing, if its values are damaged, or if the day's file has changed.
 //
 // It begins with big-endian uint64 values: a header, and one entry for each account and one for all accounts. The sums follow,
-// as frames of the same format as the day's file.
+// as frames of the same format as the day's file. The checksum of the values comes last, and the header's size does not count it.
 
 // indexDir is the directory of the indexes, next to the files of the days.
 const indexDir = "index"
@@ -189,7 +189,7 @@ func withIndex(path string, use func(*os.File, *dayIndex) error) error {
 	return nil
 }
 
-// readIndex returns nil if content is not a complete index of the source file.
+// readIndex returns nil if content is not a complete index of the source file with intact values.
 func readIndex(content io.ReaderAt, source fs.FileInfo) *dayIndex {
 	header := make([]uint64, headerValues)
 	if binary.Read(io.NewSectionReader(content, 0, 8*headerValues), binary.BigEndian, header) != nil ||
@@ -197,11 +197,16 @@ func readIndex(content io.ReaderAt, source fs.FileInfo) *dayIndex {
 		header[entryCount] > header[indexSize]/(8*entryValues) {
 		return nil
 	}
-	if n, _ := content.ReadAt(make([]byte, 1), int64(header[indexSize])-1); n == 0 {
+	checksum := make([]byte, 8)
+	if n, _ := content.ReadAt(checksum, int64(header[indexSize])); n < len(checksum) {
 		return nil
 	}
 	x := &dayIndex{content, make([]uint64, header[entryCount]*entryValues)}
-	if binary.Read(io.NewSectionReader(content, 8*headerValues, int64(8*len(x.entries))), binary.BigEndian, x.entries) != nil {
+	values := make([]byte, 8*(headerValues+len(x.entries)))
+	if _, err := content.ReadAt(values, 0); err != nil || xxhash.Sum64(values) != binary.BigEndian.Uint64(checksum) {
+		return nil
+	}
+	if _, err := binary.Decode(values[8*headerValues:], binary.BigEndian, x.entries); err != nil {
 		return nil
 	}
 	return x
@@ -271,7 +276,8 @@ func buildIndex(source io.ReaderAt, info fs.FileInfo) ([]byte, error) {
 	}
 	values[indexSize] = uint64(8*len(values) + len(frames))
 	content, err := binary.Append(nil, binary.BigEndian, values)
-	return append(content, frames...), err
+	checksum := xxhash.Sum64(content)
+	return binary.BigEndian.AppendUint64(append(content, frames...), checksum), err
 }
 
 // maintainIndexes builds the missing indexes of the recent days that can no longer change, so that no query waits for them, and

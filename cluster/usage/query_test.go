@@ -1,13 +1,16 @@
 package usage
 
 import (
+	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/doorward/doorward/iam"
@@ -112,16 +115,81 @@ func TestAQueryStopsWithItsContext(t *testing.T) {
 	}
 }
 
+// indexedDay is a table whose oldest day has an index and one request.
+type indexedDay struct {
+	table *Table
+	path  string
+	index []byte
+}
+
+func newIndexedDay(t *testing.T) indexedDay {
+	t.Helper()
+	table, _ := fillDays(t, t.TempDir(), 3, func(first iam.Hour) []iam.Usage { return []iam.Usage{row(first, "1", 1)} })
+	path := indexPath(table.file(noon.Day() - 2))
+	index, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return indexedDay{table, path, index}
+}
+
+// values returns the header and the entries of an index. Its sums have no checksum, like the rows of the day's file.
+func values(index []byte) []byte {
+	return index[:8*(headerValues+entryValues*binary.BigEndian.Uint64(index[8*entryCount:]))]
+}
+
+// checkWithIndex queries each section with a replaced index.
+func (d indexedDay) checkWithIndex(t *testing.T, index []byte) {
+	t.Helper()
+	for _, by := range []iam.UsageBy{"", iam.ByBucket, iam.ByAccount} {
+		if err := os.WriteFile(d.path, index, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		q := iam.UsageOf{From: (noon.Day() - 2).Time().Hour(), To: (noon.Day() - 1).Time().Hour(), By: by, Per: iam.PerDay}
+		found, err := d.table.Query(t.Context(), q)
+		if err != nil || len(found) != 1 || found[0].Requests != 1 {
+			t.Fatalf("by %q: got %+v, %v with the index %x", by, found, err, index)
+		}
+	}
+}
+
+func TestAnIndexWithADamagedValueIsRebuilt(t *testing.T) {
+	t.Parallel()
+	day := newIndexedDay(t)
+	for at := range values(day.index) {
+		damaged := slices.Clone(day.index)
+		damaged[at] ^= 0x80 >> (at % 8)
+		day.checkWithIndex(t, damaged)
+	}
+}
+
+// Up to release 0.20, an index has no checksum, and ends at the size in its header.
+func TestAnIndexWithoutAChecksumIsRebuilt(t *testing.T) {
+	t.Parallel()
+	day := newIndexedDay(t)
+	day.checkWithIndex(t, day.index[:binary.BigEndian.Uint64(day.index[8*indexSize:])])
+	if rebuilt, err := os.ReadFile(day.path); err != nil || !bytes.Equal(rebuilt, day.index) {
+		t.Errorf("got %x, %v; want %x", rebuilt, err, day.index)
+	}
+}
+
 func FuzzIndex(f *testing.F) {
 	f.Add([]byte{}, 0)
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff}, 8*entryCount)
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff}, 8*(headerValues+4))
+	f.Add([]byte("00\x80"), 110) // an offset that is negative as an int64
 	f.Fuzz(func(t *testing.T, damage []byte, at int) {
-		table, _ := fillDays(t, t.TempDir(), 3, func(first iam.Hour) []iam.Usage { return []iam.Usage{row(first, "1", 1)} })
-		path := indexPath(table.file(noon.Day() - 2))
-		content, _ := os.ReadFile(path)
-		copy(content[uint(at)%uint(len(content)):], damage)
-		os.WriteFile(path, content, 0o600)
-		_, _ = table.Query(t.Context(), iam.UsageOf{From: (noon.Day() - 2).Time().Hour(), To: noon.Hour(), By: iam.ByBucket})
+		day := newIndexedDay(t)
+		offset := int(uint(at) % uint(len(day.index)))
+		isChecked := offset+len(damage) <= len(values(day.index))
+		copy(day.index[offset:], damage)
+		if isChecked {
+			day.checkWithIndex(t, day.index)
+			return
+		}
+		if err := os.WriteFile(day.path, day.index, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, _ = day.table.Query(t.Context(), iam.UsageOf{From: (noon.Day() - 2).Time().Hour(), To: noon.Hour(), By: iam.ByBucket})
 	})
 }
