@@ -55,13 +55,15 @@ func FuzzParseToken(f *testing.F) {
 	_, text := newText(f)
 	f.Add(text)
 	f.Add(prefix)
+	f.Add(text[:40] + "\r\n" + text[40:]) // wrapped by a mail program
+	unwrap := strings.NewReplacer("\r", "", "\n", "")
 	f.Fuzz(func(t *testing.T, text string) {
 		token, err := ParseToken(text)
 		if err != nil {
 			return
 		}
 		again, err := token.Reveal()
-		if err != nil || again != strings.TrimSpace(text) {
+		if err != nil || again != unwrap.Replace(strings.TrimSpace(text)) {
 			t.Errorf("%q was read and is written %q, %v", text, again, err)
 		}
 	})
