@@ -177,7 +177,8 @@ func FuzzIndex(f *testing.F) {
 	f.Add([]byte{}, 0)
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff}, 8*entryCount)
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff}, 8*(headerValues+4))
-	f.Add([]byte("00\x80"), 110) // an offset that is negative as an int64
+	f.Add([]byte{0x7f, 0, 0, 0, 0, 0, 0, 0, 1}, 8*indexSize) // a size that would allow the huge number of entries
+	f.Add([]byte("00\x80"), 110)                             // an offset that is negative as an int64
 	f.Fuzz(func(t *testing.T, damage []byte, at int) {
 		day := newIndexedDay(t)
 		offset := int(uint(at) % uint(len(day.index)))
