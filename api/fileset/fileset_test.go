@@ -232,6 +232,8 @@ func sameJSON(a, b portable.Text) bool {
 func FuzzTranslate(f *testing.F) {
 	f.Add([]byte(reports))
 	f.Add([]byte("a: [0x1F, 1_0, .inf, ~, yes, 2001-01-01, !!binary aGk=, 'x']\n---\n? b\n: |\n  c\n"))
+	f.Add([]byte("\r\r0"))
+	lineBreaks := strings.NewReplacer("\r\n", "\n", "\r", "\n", "\u0085", "\n", "\u2028", "\n", "\u2029", "\n") // those of YAML 1.1
 	f.Fuzz(func(t *testing.T, text []byte) {
 		documents, err := translate(text)
 		if err != nil {
@@ -241,7 +243,7 @@ func FuzzTranslate(f *testing.F) {
 			if !json.Valid(d.json) {
 				t.Errorf("%q became %q", text, d.json)
 			}
-			if at := d.position(len(d.json)); at.Line > strings.Count(string(text), "\n")+2 {
+			if at := d.position(len(d.json)); at.Line > strings.Count(lineBreaks.Replace(string(text)), "\n")+2 {
 				t.Errorf("%q: %v", text, at)
 			}
 		}
