@@ -121,6 +121,8 @@ func TestFuzzingIgnoresOnlyTheErrorOfItsOwnTimeLimit(t *testing.T) {
 		"    context deadline exceeded":                            true,
 		"        a_test.go:1: context deadline exceeded":           false,
 		"    fuzzing process hung or terminated unexpectedly: EOF": false,
+
+		"fuzz: minimizing 42-byte failing input file\n    context deadline exceeded": false,
 	} {
 		stubs := map[string]string{"go": `printf '%s\n' '--- FAIL: FuzzA (10.01s)' '` + failure + `' FAIL; exit 1`}
 		out, err := runScript(t, stubs, `echo 'func FuzzA(' >a_test.go; .ci/fuzz`)
