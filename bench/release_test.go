@@ -15,7 +15,7 @@ import (
 // BenchmarkCallsAgainstTheRelease compares the CPU time that one node spends on a call of 128 clients with that of the latest release.
 // Each iteration measures both programs in turn. Build bin/doorward with the same flags as the release.
 func BenchmarkCallsAgainstTheRelease(b *testing.B) {
-	programs := []string{releases.Doorward(b, releases.Latest(b)), "../bin/doorward"}
+	programs := []string{releases.Doorward(b), "../bin/doorward"}
 	for _, row := range []struct {
 		action string
 		groups int

@@ -57,7 +57,7 @@ func (f folder) Put(_ context.Context, key string, content []byte) error {
 // folders that this search does not list.
 func BenchmarkSearchSevenDays(b *testing.B) {
 	const gateways, flushes, perObject = 3, 7 * 288, 100_000_000 / 50 / (3 * 30 * 288)
-	s, address := newSite(b, "doorward"), must(freeport.Address())
+	s, address := newSite(b), must(freeport.Address())
 	s.doorward("activity", "enable")
 	searcher := s.startGateway("searcher", address)
 	s.search(address)
@@ -99,7 +99,7 @@ func BenchmarkSearchSevenDays(b *testing.B) {
 // drift of the machine cancels out. It is long enough to fill a batch of the log, whose compression the median would otherwise hide.
 func BenchmarkSmallUploads(b *testing.B) {
 	const uploads, connections, duration = 5000, 20, 30 * time.Second // uploads per turn
-	s := newSite(b, "doorward")
+	s := newSite(b)
 	s.doorward("activity", "enable")
 	var logged atomic.Int64
 	backend := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -79,7 +79,7 @@ var (
 
 func newHistory(t *testing.T, seed uint64) *history {
 	at := must(freeport.Addresses(2))
-	h := &history{site: newSite(t, "doorward"), Rand: rand.New(rand.NewPCG(seed, 95)), gateway: at[0], direct: at[1], operations: map[string]*operation{}, counts: map[string]int{}}
+	h := &history{site: newSite(t), Rand: rand.New(rand.NewPCG(seed, 95)), gateway: at[0], direct: at[1], operations: map[string]*operation{}, counts: map[string]int{}}
 	h.toGateway = &http.Client{Transport: new(http.Transport)}
 	root := &credential{Credentials: sigv4.Credentials{AccessKeyID: iam.AccessKeyID(h.root.AccessKey), Secret: h.root.Secret}}
 	h.admin = h.clientOf(root, "")

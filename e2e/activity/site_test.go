@@ -30,8 +30,7 @@ func must[T any](value T, err error) T {
 
 func program(name string) string { return must(filepath.Abs("../../bin/" + name)) }
 
-// newSite starts the store with the given program.
-func newSite(t testing.TB, store string) *site {
+func newSite(t testing.TB) *site {
 	s := &site{TB: t, dir: must(os.MkdirTemp("", "log"))} // t.TempDir is too long for the path of a socket
 	t.Cleanup(func() { os.RemoveAll(s.dir) })
 	if err := errors.Join(os.Mkdir(s.path("objects"), 0o700), os.Mkdir(s.path("metadata"), 0o700), os.WriteFile(s.path("key"), []byte("backend:backend-secret"), 0o600)); err != nil {
@@ -41,7 +40,7 @@ func newSite(t testing.TB, store string) *site {
 	s.api, s.backend = "http://"+at[0], "http://"+at[2]
 	s.server = s.start(s.backend+"/healthz", []string{"ROOT_ACCESS_KEY=backend", "ROOT_SECRET_KEY=backend-secret"}, "versitygw",
 		"--quiet", "--health", "/healthz", "--port", at[2], "posix", "--sidecar", s.path("metadata"), s.path("objects"))
-	ready := process.StartDevFor(t, program(store), s.dir, "--listen", at[0], "--http", at[1])
+	ready := process.StartDevFor(t, program("doorward"), s.dir, "--listen", at[0], "--http", at[1])
 	s.root = clients.Credential{AccessKey: ready.AccessKeyID, Secret: ready.SecretAccessKey}
 	return s
 }

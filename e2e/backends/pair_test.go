@@ -25,13 +25,9 @@ type frontend struct {
 
 // startGateway starts another gateway for the site's store, which uses the site's sidecar.
 func (s *site) startGateway(t *testing.T, flags ...string) frontend {
-	return s.startGatewayOf(t, program(t, "doorward"), flags...)
-}
-
-func (s *site) startGatewayOf(t *testing.T, build string, flags ...string) frontend {
 	at, err := freeport.Addresses(2)
 	must(t, err)
-	startListener(t, at[0], build, append([]string{"gateway", "--listen", at[0], "--http", at[1], "--store", s.dev.Endpoint,
+	startListener(t, at[0], program(t, "doorward"), append([]string{"gateway", "--listen", at[0], "--http", at[1], "--store", s.dev.Endpoint,
 		"--sidecar-socket", filepath.Join(s.dev.Data, "sidecar.sock"), "--state", t.TempDir()}, flags...)...)
 	return frontend{endpoint{"http://" + at[0], s.gateway.key}, "http://" + at[1]}
 }

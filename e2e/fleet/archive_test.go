@@ -3,24 +3,33 @@ package fleet
 import (
 	"bytes"
 	"flag"
+	"fmt"
+	"iter"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strconv"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/doorward/doorward/e2e/stage"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/releases"
+	"github.com/doorward/doorward/internal/wait"
 )
 
-// CI builds only some releases. So testdata has the data directory of one node of each release, with its test keys, and with the
-// snapshot that the release itself returned.
+// testdata has the data directory of one node of each release, with its test keys, and with the snapshot that the release itself
+// returned. oldestCluster has those of three nodes, and a backup with its passphrase.
+const oldestCluster = "testdata/cluster-4e45eb7.tar.gz"
 
-var archive = flag.Bool("archive", false, "create the missing archives in testdata with the programs of `make old-releases`")
+var archive = flag.Bool("archive", false, "create the archive of the previous release in testdata, with the program of `make latest-release`")
 
 func TestArchivedDataOfEveryReleaseOpens(t *testing.T) {
+	if *archive {
+		createArchive(t)
+	}
 	manifests, err := os.ReadDir("../../iam/wire/testdata/released")
 	if err != nil {
 		t.Fatal(err)
@@ -29,26 +38,47 @@ func TestArchivedDataOfEveryReleaseOpens(t *testing.T) {
 		release := strings.TrimPrefix(manifest.Name(), "level-")
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
-			file := "testdata/" + release + ".tar.gz"
-			if _, err := os.Stat(file); err != nil && *archive {
-				createArchive(t, release, file)
-			}
-			s := &filled{t: t, dir: t.TempDir()}
-			runTar(t, "-xzf", file, "-C", s.dir, "--no-same-owner")
-			before, err := wire.ReadSnapshot(bytes.NewReader(s.readFile("snapshot")), state.InTurn)
-			s.must(err)
-			s.Fleet, err = stage.ResumeNode(t.Context(), stage.Config{Doorward: binary(t, "doorward"), Dir: s.dir})
-			s.must(err)
-			defer func() { s.must(s.Close()) }()
-			s.AccessKey, s.SecretKey, _ = strings.Cut(string(s.readFile("access.key")), ":")
-			s.checkNodeRetains(0, before.View)
+			s, before := openArchive(t, "testdata/"+release+".tar.gz")
+			s.startNodes(0)
+			s.checkNodeRetains(0, before)
 		})
 	}
 }
 
-func createArchive(t *testing.T, release, file string) {
-	level, _ := strconv.Atoi(strings.Split(release, "-")[0])
-	s := openFilled(t, binary(t, "previous-"+release), uint16(level), 1)
+func TestAnArchivedClusterOpens(t *testing.T) {
+	t.Parallel()
+	s, before := openArchive(t, oldestCluster)
+	s.startNodes(0, 1, 2)
+	for node := range 3 {
+		s.checkNodeRetains(node, before)
+	}
+}
+
+// openArchive returns the stopped store of an archive, and the state that the release returned.
+func openArchive(t *testing.T, file string) (*filled, *state.View) {
+	dir, err := os.MkdirTemp("", "archive") // short, for the sockets in it
+	s := &filled{t: t, dir: dir}
+	s.must(err)
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	stage.Unpack(t, file, dir)
+	before, err := wire.ReadSnapshot(bytes.NewReader(s.readFile("snapshot")), state.InTurn)
+	s.must(err)
+	s.Fleet, err = stage.Resume(stage.Config{Doorward: binary(t, "doorward"), Dir: dir})
+	s.must(err)
+	t.Cleanup(s.close)
+	s.AccessKey, s.SecretKey, _ = strings.Cut(string(s.readFile("access.key")), ":")
+	return s, before.View
+}
+
+func (s *filled) startNodes(nodes ...int) {
+	s.t.Helper()
+	for _, node := range nodes {
+		s.must(s.StartNode(s.t.Context(), node))
+	}
+}
+
+func createArchive(t *testing.T) {
+	s := openFilled(t, releases.Doorward(t), iam.MinimumLevel, 1)
 	backup, err := s.snapshot(0)
 	s.must(err)
 	s.restore(backup)
@@ -58,7 +88,8 @@ func createArchive(t *testing.T, release, file string) {
 	s.must(s.KillNode(0)) // a node that stops may move its log into a snapshot
 	s.must(os.WriteFile(filepath.Join(s.dir, "snapshot"), snapshot.Bytes(), 0o600))
 	s.must(os.WriteFile(filepath.Join(s.dir, "access.key"), []byte(s.AccessKey+":"+s.SecretKey), 0o600))
-	runTar(t, "-czf", file, "--sparse", "-C", s.dir, "node0", "root.key", "access.key", "snapshot")
+	file := fmt.Sprintf("testdata/%d-%s.tar.gz", iam.MinimumLevel, releases.Commit(t))
+	stage.Pack(t, file, s.dir, "node0", "root.key", "access.key", "snapshot")
 }
 
 func (s *filled) readFile(name string) []byte {
@@ -67,8 +98,58 @@ func (s *filled) readFile(name string) []byte {
 	return content
 }
 
-func runTar(t *testing.T, args ...string) {
-	if out, err := exec.CommandContext(t.Context(), "tar", args...).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+// createUserInLog adds a record that is only in the log. The restored records are in a snapshot.
+func (s *filled) createUserInLog() error {
+	_, err := s.Doorward(s.t.Context(), 0, "user", "create", "in-the-log", "--policy", "readonly")
+	return err
+}
+
+func (s *filled) checkNodeRetains(node int, before *state.View) {
+	var after *wire.Snapshot
+	wait.Until(s.t, "the node has applied its log", func() bool {
+		var err error
+		after, err = s.snapshot(node)
+		return err == nil && after.View.Index() >= before.Index()
+	})
+	checkRecordsRetained(s.t, before, after.View)
+	wait.Until(s.t, "the node has verified its state", func() bool {
+		return bytes.Contains(s.readFile(fmt.Sprintf("node%d.log", node)), []byte("the state matches its checksums"))
+	})
+}
+
+func checkRecordsRetained(t *testing.T, before, after *state.View) {
+	t.Helper()
+	if _, ok := after.User(iam.FirstAccount, "in-the-log"); !ok {
+		t.Error("the user in the log is missing")
+	}
+	if u, ok := after.User(iam.FirstAccount, "mapped-person"); before.Level() >= iam.MappingLevel && !(ok && slices.Contains(u.Groups, "mapped")) {
+		t.Errorf("the SSO user is not in its mapped group: %+v", u)
+	}
+	for account := range before.Accounts("") {
+		checkRetained(t, before.Users(account.ID, ""), after.Users(account.ID, ""))
+		checkRetained(t, before.Groups(account.ID, ""), after.Groups(account.ID, ""))
+		checkRetained(t, before.Roles(account.ID, ""), after.Roles(account.ID, ""))
+		checkRetained(t, before.Policies(account.ID, ""), after.Policies(account.ID, ""))
+		checkRetained(t, before.AccessRequests(account.ID, ""), after.AccessRequests(account.ID, ""))
+		for user := range before.Users(account.ID, "") {
+			owner := iam.Ref{Account: account.ID, Kind: iam.KindUser, Name: user.Name}
+			checkRetained(t, before.KeysOf(owner), after.KeysOf(owner))
+		}
+	}
+	checkRetained(t, before.Accounts(""), after.Accounts(""))
+	checkRetained(t, before.ServiceAccounts(""), after.ServiceAccounts(""))
+	checkRetained(t, before.Sessions(""), after.Sessions(""))
+	checkRetained(t, before.Buckets(""), after.Buckets(""))
+	checkRetained(t, before.AllProviders(), after.AllProviders())
+	checkRetained(t, before.Limited(), after.Limited())
+}
+
+func checkRetained[R any](t *testing.T, before, after iter.Seq[*R]) {
+	t.Helper()
+	retained := slices.Collect(after)
+	for record := range before {
+		if !slices.ContainsFunc(retained, func(other *R) bool { return reflect.DeepEqual(record, other) }) {
+			t.Errorf("%T is missing or has changed: %+v", record, record)
+		}
 	}
 }

@@ -6,9 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -28,10 +26,9 @@ const oldNode, newNode = 0, 1
 // call is then repeated with its idempotency token at a node of the other release.
 func TestConflictsInAMixedClusterHaveOneEffect(t *testing.T) {
 	const maxRounds = 20
-	release := releases.Doorward(t, releases.Latest(t))
+	release := releases.Doorward(t)
 	t.Parallel()
-	level, _ := strconv.Atoi(strings.Split(filepath.Base(release), "-")[1])
-	s, ctx := openFilled(t, release, uint16(level), 0), t.Context()
+	s, ctx := openFilled(t, release, iam.MinimumLevel, 0), t.Context()
 	s.must(s.ReplaceNode(ctx, newNode, binary(t, "doorward")))
 	_, err := s.Doorward(ctx, newNode, "cluster", "wait", "--voters", "3")
 	s.must(err)

@@ -9,8 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -25,51 +23,30 @@ import (
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/releases"
-	"github.com/doorward/doorward/internal/tier"
 )
 
 // Released builds know accounts, limits, ends, shared buckets, deleted people and the roles of people in the form of
 // other records. Nodes and sidecars compare sums of these, and so show any byte that this build has otherwise.
 
-// TestReleasesLeadAndFollowAStoreWithAllRecords of their cluster version, beside a node and a sidecar of this build.
-func TestReleasesLeadAndFollowAStoreWithAllRecords(t *testing.T) {
-	for _, release := range findReleases(t) {
-		t.Run(filepath.Base(release), func(t *testing.T) {
-			t.Parallel()
-			level, _ := strconv.Atoi(strings.Split(filepath.Base(release), "-")[1])
-			s, now := openFilled(t, release, uint16(level), 2), binary(t, "doorward")
-			s.must(s.ReplaceNode(t.Context(), 1, now))
-			s.must(s.ReplaceSidecar(t.Context(), now))
-			s.change(0, 0)
-			s.must(s.ReplaceSidecar(t.Context(), release))
-			s.change(1, 1)
-		})
-	}
-}
-
-// TestSidecarsOfReleasesFollowAStoreWithAllRecords, also those that their own nodes cannot hold.
-func TestSidecarsOfReleasesFollowAStoreWithAllRecords(t *testing.T) {
-	all := findReleases(t)
+// TestTheReleaseLeadsAndFollowsAStoreWithAllRecords of its cluster version, beside a node and a sidecar of this build.
+func TestTheReleaseLeadsAndFollowsAStoreWithAllRecords(t *testing.T) {
+	release, now := releases.Doorward(t), binary(t, "doorward")
 	t.Parallel()
-	s := openFilled(t, binary(t, "doorward"), wire.FeatureLevel, len(all))
-	for round, release := range all {
-		s.must(s.StopSidecar())
-		s.must(os.RemoveAll(filepath.Join(s.dir, "sidecar"))) // so that it reads all records
-		s.must(s.ReplaceSidecar(t.Context(), release))
-		s.change(round, 0)
-	}
+	s := openFilled(t, release, iam.MinimumLevel, 2)
+	s.must(s.ReplaceNode(t.Context(), 1, now))
+	s.must(s.ReplaceSidecar(t.Context(), now))
+	s.change(0, 0)
+	s.must(s.ReplaceSidecar(t.Context(), release))
+	s.change(1, 1)
 }
 
-// findReleases returns the programs that upgrades start from: the latest release, or all in the suite fleet.
-func findReleases(t *testing.T) (programs []string) {
-	commits := []string{releases.Latest(t)}
-	if tier.IsSelected(t, tier.Fleet) {
-		commits = releases.All(t)
-	}
-	for _, commit := range commits {
-		programs = append(programs, releases.Doorward(t, commit))
-	}
-	return programs
+// TestASidecarOfTheReleaseFollowsAStoreWithAllRecords, also those that its own nodes cannot hold.
+func TestASidecarOfTheReleaseFollowsAStoreWithAllRecords(t *testing.T) {
+	release := releases.Doorward(t)
+	t.Parallel()
+	s := openFilled(t, binary(t, "doorward"), wire.FeatureLevel, 1)
+	s.must(s.ReplaceSidecar(t.Context(), release))
+	s.change(0, 0)
 }
 
 // filled is a store with all records of a cluster version.
@@ -89,14 +66,7 @@ func openFilled(t *testing.T, program string, level uint16, rounds int) *filled 
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	s.Fleet, err = stage.StartNodes(t.Context(), stage.Config{Doorward: program, Dir: dir})
 	s.must(err)
-	t.Cleanup(func() {
-		if err := s.Close(); err != nil {
-			t.Error(err)
-		}
-		if t.Failed() {
-			showLogs(t, dir)
-		}
-	})
+	t.Cleanup(s.close)
 	var backup *wire.Snapshot
 	until(t, func() (err error) {
 		if backup, err = s.snapshot(0); err == nil && backup.View.Level() != level {
@@ -107,13 +77,19 @@ func openFilled(t *testing.T, program string, level uint16, rounds int) *filled 
 	for round := range rounds {
 		backup.View = s.fill(backup.View, slices.Concat(records(backup.View, 2*round), records(backup.View, 2*round+1)))
 	}
-	// The store of this build has no mappings, because it would reject the sidecars of earlier releases.
-	if level >= iam.MappingLevel && program != binary(t, "doorward") {
-		backup.View = s.fill(backup.View, mappedRecords(backup.View))
-	}
+	backup.View = s.fill(backup.View, mappedRecords(backup.View))
 	s.restore(backup)
 	s.must(s.Join(t.Context(), 0, 1, 2))
 	return s
+}
+
+func (s *filled) close() {
+	if err := s.Close(); err != nil {
+		s.t.Error(err)
+	}
+	if s.t.Failed() {
+		showLogs(s.t, s.dir)
+	}
 }
 
 func (s *filled) must(err error) {
@@ -176,10 +152,7 @@ func (s *filled) fill(v *state.View, commands []iam.Command) *state.View {
 		}
 	}
 	changes := slices.DeleteFunc(r.Changes(), func(c iam.Change) bool { return c.AccessKey != nil }) // whose secrets the store could not open
-	if s.level >= 10 {
-		changes = append(changes, iam.Change{Flag: new(iam.FlagSharedBuckets)})
-	}
-	return v.Apply(v.Index(), changes)
+	return v.Apply(v.Index(), append(changes, iam.Change{Flag: new(iam.FlagSharedBuckets)}))
 }
 
 // mappedRecords are commands that map a claim to the group "mapped", and make the SSO user "mapped-person" its member.
@@ -222,7 +195,7 @@ func records(v *state.View, n int) []iam.Command {
 	person.ID, person.Role, person.Person = role.ID+":person", role.ARN(), iam.Person{Provider: "idp", Subject: name("person")}
 	readonly := (&iam.Policy{Account: home, Name: "readonly"}).ARN()
 	limits := iam.Limits{Requests: 100, Download: 1 << 20}
-	all := []iam.Command{
+	return []iam.Command{
 		iam.CreateUser{User: alice}, iam.CreateUser{User: pushed}, iam.CreateGroup{Group: group}, iam.CreateRole{Role: role},
 		account(1, "physics", iam.Active), account(2, "disabled", iam.Inactive), account(3, "deleted", iam.Active), iam.DeleteAccount{Account: number(3)},
 		iam.KeepPerson{User: person},
@@ -232,13 +205,12 @@ func records(v *state.View, n int) []iam.Command {
 		iam.SetLimits{Of: iam.Ref{Account: number(1), Kind: iam.KindRoot}, Limits: iam.Limits{Storage: 1 << 30, Objects: 5, Buckets: 2}},
 		iam.SetLimits{Of: iam.Ref{Kind: iam.KindBucket, Name: name("Photos")}, Limits: limits},
 		iam.Provision{On: pushed.Ref(), SCIM: &iam.SCIM{Name: pushed.Name, ExternalID: pushed.Name}},
+		// Stored data can have the record of an account attached as if it were a policy.
+		iam.AttachPolicy{To: alice.Ref(), Policy: "arn:aws:iam::organizations:policy/" + iam.ARN(number(1))},
+		iam.CreateUser{User: gone},
+		iam.Provision{On: gone.Ref(), SCIM: &iam.SCIM{Name: gone.Name, ExternalID: gone.Name}},
+		iam.DeleteUser{User: gone.Ref()},
 	}
-	if v.Level() >= 7 {
-		// Imports of release f67b1b8 could attach the record of an account as if it were a policy.
-		all = append(all, iam.AttachPolicy{To: alice.Ref(), Policy: "arn:aws:iam::organizations:policy/" + iam.ARN(number(1))},
-			iam.CreateUser{User: gone}, iam.Provision{On: gone.Ref(), SCIM: &iam.SCIM{Name: gone.Name, ExternalID: gone.Name}}, iam.DeleteUser{User: gone.Ref()})
-	}
-	return all
 }
 
 // change has a node lead, and make, change and delete records of each kind. Then all nodes and the sidecar have to agree.
@@ -255,22 +227,18 @@ func (s *filled) change(round, leader int) {
 	name := func(kind string) string { return fmt.Sprint(kind, "-", 2*round) }
 	done := func(_ api.Meta, err error) { s.t.Helper(); s.must(err) }
 	done(c.AttachPolicy(ctx, api.UserNamed(name("alice")), (&iam.Policy{Account: iam.FirstAccount, Name: "readonly"}).ARN()))
-	if s.level >= 9 {
-		_, _, err := api.Do(ctx, c, v1.CreateAccount, v1.AccountChange{Name: new(name("new")), ServiceControl: &[]string{allowAll}})
-		s.must(err)
-		done(api.Change(ctx, c, v1.UpdateAccount, v1.AccountChange{Status: "Inactive"}, v1.AccountName.Is(name("new"))))
-		done(api.Change(ctx, c, v1.UpdateAccount, v1.AccountChange{Status: "Active"}, v1.AccountName.Is(name("disabled"))))
-		done(api.Change(ctx, c, v1.DeleteAccount, v1.None{}, v1.AccountName.Is(name("physics")), v1.Cascade.Is(true)))
-		done(api.Change(ctx, c, v1.UpdateUser, v1.UserChange{Status: iam.Inactive.String()}, v1.UserName.Is(name("person"))))
-	}
-	if s.level >= 10 {
-		done(api.Change(ctx, c, v1.LimitUser, portable.Limits{Requests: 7}, v1.UserName.Is(name("person"))))
-		done(api.Change(ctx, c, v1.LimitUser, portable.Limits{}, v1.UserName.Is(name("alice"))))
-		done(c.AddToGroupUntil(ctx, name("team"), name("pushed"), iam.Time(farAway).ISO()))
-		done(api.Change(ctx, c, v1.DeleteUser, v1.None{}, v1.UserName.Is(name("pushed")), v1.Cascade.Is(true)))
-		if round > 0 {
-			done(api.Change(ctx, c, v1.EndSharedBuckets, v1.None{}))
-		}
+	_, _, err := api.Do(ctx, c, v1.CreateAccount, v1.AccountChange{Name: new(name("new")), ServiceControl: &[]string{allowAll}})
+	s.must(err)
+	done(api.Change(ctx, c, v1.UpdateAccount, v1.AccountChange{Status: "Inactive"}, v1.AccountName.Is(name("new"))))
+	done(api.Change(ctx, c, v1.UpdateAccount, v1.AccountChange{Status: "Active"}, v1.AccountName.Is(name("disabled"))))
+	done(api.Change(ctx, c, v1.DeleteAccount, v1.None{}, v1.AccountName.Is(name("physics")), v1.Cascade.Is(true)))
+	done(api.Change(ctx, c, v1.UpdateUser, v1.UserChange{Status: iam.Inactive.String()}, v1.UserName.Is(name("person"))))
+	done(api.Change(ctx, c, v1.LimitUser, portable.Limits{Requests: 7}, v1.UserName.Is(name("person"))))
+	done(api.Change(ctx, c, v1.LimitUser, portable.Limits{}, v1.UserName.Is(name("alice"))))
+	done(c.AddToGroupUntil(ctx, name("team"), name("pushed"), iam.Time(farAway).ISO()))
+	done(api.Change(ctx, c, v1.DeleteUser, v1.None{}, v1.UserName.Is(name("pushed")), v1.Cascade.Is(true)))
+	if round > 0 {
+		done(api.Change(ctx, c, v1.EndSharedBuckets, v1.None{}))
 	}
 	until(s.t, s.agree)
 }

@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -19,32 +18,15 @@ import (
 
 	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/e2e/stage"
+	"github.com/doorward/doorward/internal/releases"
 )
 
-// TestAStoreIsUpgradedAndTakenBackNodeByNode runs each build that was released beside this
-// one: as long as one node runs it, every change and every answer is in a form that both
-// know, and so the way back is open. Releases of one cluster version share a store.
+// TestAStoreIsUpgradedAndTakenBackNodeByNode runs the previous release beside this build: as long as one node runs it, every change
+// and every answer is in a form that both know, and so the way back is open.
 func TestAStoreIsUpgradedAndTakenBackNodeByNode(t *testing.T) {
-	versions := map[string][]string{}
-	for _, program := range findReleases(t) {
-		version := strings.Split(filepath.Base(program), "-")[1]
-		versions[version] = append(versions[version], program)
-	}
-	for version, programs := range versions {
-		t.Run("cluster version "+version, func(t *testing.T) {
-			t.Parallel() // it waits for elections most of the time
-			upgrade(t, programs)
-		})
-	}
-}
-
-func upgrade(t *testing.T, released []string) {
-	if len(released) > 4 {
-		t.Errorf("%d releases of one cluster version: the last are not run", len(released))
-	}
-	before := func(i int) string { return released[i%len(released)] }
-	now := binary(t, "doorward")
-	f, dir := openWith(t, before(0))
+	before, now := releases.Doorward(t), binary(t, "doorward")
+	t.Parallel() // it waits for elections most of the time
+	f, dir := openWith(t, before)
 	ctx := t.Context()
 	secret := t.TempDir() + "/secret"
 	if err := os.WriteFile(secret, []byte("Correct-Horse-1"), 0o600); err != nil {
@@ -126,10 +108,10 @@ func upgrade(t *testing.T, released []string) {
 	}
 	works("sidecar-upgraded")
 
-	replace(0, before(1))
-	replace(1, before(2))
+	replace(0, before)
+	replace(1, before)
 	works("taken-back-beside-a-newer-sidecar")
-	if err := f.ReplaceSidecar(ctx, before(3)); err != nil {
+	if err := f.ReplaceSidecar(ctx, before); err != nil {
 		t.Fatal(err)
 	}
 	works("all-taken-back")
@@ -143,20 +125,6 @@ func upgrade(t *testing.T, released []string) {
 	}
 	works("all-upgraded")
 	ofOneHistory(t, f, dir)
-	var last []string
-	until(t, func() error { // one log for all, as soon as the nodes have noticed that all know it
-		last = append(last, fmt.Sprint("last-", len(last)))
-		if out, err := f.Doorward(ctx, 0, "user", "create", last[len(last)-1]); err != nil {
-			t.Fatal(out, err)
-		}
-		for node := range 3 {
-			has := logged(t, audit.StoreDir(auditDir(dir, node)))
-			if !slices.ContainsFunc(last, func(name string) bool { return has[name] }) {
-				return fmt.Errorf("the log of the store at node %d lacks the last changes", node)
-			}
-		}
-		return nil
-	})
 
 	for node := range 3 {
 		listed, err := f.Doorward(ctx, node, "user", "list", "--output", "json")
@@ -209,7 +177,6 @@ func recorded(t *testing.T, doorward, dir string, users []string) {
 		if out, err := exec.CommandContext(t.Context(), doorward, "audit", "verify", log).CombinedOutput(); err != nil {
 			t.Errorf("node %d: %v: %s", node, err, out)
 		}
-		maps.Copy(all, logged(t, log))
 		maps.Copy(all, logged(t, audit.StoreDir(log)))
 	}
 	for _, name := range users {

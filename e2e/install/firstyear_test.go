@@ -7,18 +7,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/internal/releases"
 	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestASitesFirstYear sets up the last release, and then upgrades, grows, loses and restores the site.
 func TestASitesFirstYear(t *testing.T) {
 	tier.Long(t, tier.Site)
-	release := releases.Latest(t)
 	if _, err := os.Stat("/lib/systemd/systemd"); err != nil || os.Getuid() != 0 {
 		t.Fatal("this needs root and systemd")
 	}
-	released := packRelease(t, release, releases.Doorward(t, release), releases.FileServer(t, release))
+	released := packRelease(t)
 	t.Run("external", func(t *testing.T) { runYear(t, released, "firstyear.sh") })
 	t.Run("builtin", func(t *testing.T) { runYear(t, released, "builtinyear.sh") })
 }

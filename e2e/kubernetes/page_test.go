@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/doorward/doorward/internal/releases"
 	"github.com/doorward/doorward/internal/tier"
 )
 
@@ -54,9 +55,10 @@ func TestNoBlockIsSkippedSilently(t *testing.T) {
 func TestGuidesOnARealCluster(t *testing.T) {
 	tier.Long(t, tier.Kubernetes)
 	c := startCluster(t)
+	release := releases.Commit(t)
 	const repository = "registry.example.org/doorward"
 	c.loadImage(repository+":test", "doorward", "doorward-s3", "doorward-kubernetes")
-	c.loadImage(repository+":0.17", "doorward=previous-16-55d7e3cf", "doorward-s3=s3-server-55d7e3cf", "doorward-kubernetes")
+	c.loadImage(repository+":previous", "doorward="+release+"/doorward", "doorward-s3="+release+"/doorward-s3", "doorward-kubernetes")
 	c.loadImage("versity/versitygw:v1.8.0", "versitygw")
 	c.loadImage("uploader:test", "uploader")
 	for name, reason := range skipped {
@@ -69,7 +71,7 @@ func TestGuidesOnARealCluster(t *testing.T) {
 			for name, commands := range readBlocks(t) {
 				requireNoError(t, os.WriteFile(filepath.Join(work, strings.ReplaceAll(name, " ", "-")), []byte(commands), 0o600))
 			}
-			command := c.command(t, fmt.Sprintf("cd %q; checkout=%q; . %q/common.sh; . %[3]q/%s.sh", work, absolute(t, "../.."), absolute(t, "testdata"), script))
+			command := c.command(t, fmt.Sprintf("cd %q; checkout=%q; release=%q; . %q/common.sh; . %[4]q/%s.sh", work, absolute(t, "../.."), release, absolute(t, "testdata"), script))
 			command.Stdout, command.Stderr = t.Output(), t.Output()
 			command.WaitDelay = 10 * time.Second
 			requireNoError(t, command.Run())

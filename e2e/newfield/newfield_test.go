@@ -1,5 +1,5 @@
 // Package newfield tests that a replicated field can be added to a record. It adds four fields to an overlay of the source, as
-// ARCHITECTURE.md describes it, and runs the tests in testdata with that build and with the sidecars of all releases.
+// ARCHITECTURE.md describes it, and runs the tests in testdata with that build and with the sidecar of the previous release.
 package newfield
 
 import (
@@ -35,10 +35,6 @@ func TestAReplicatedFieldCanBeAdded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var programs []string
-	for _, commit := range releases.All(t) {
-		programs = append(programs, releases.Doorward(t, commit))
-	}
 	edits := []edit{
 		{"iam/wire/version.go", `FeatureLevel uint16 = \d+`, fmt.Sprint("FeatureLevel uint16 = ", wire.FeatureLevel+1)},
 		{"iam/aspect/aspect.go", `\n\tUndeclared `, "\nAdded\nUndeclared "},
@@ -53,10 +49,10 @@ func TestAReplicatedFieldCanBeAdded(t *testing.T) {
 
 	// The tests join an existing package, because an overlay cannot add a directory to run them in.
 	overlay := writeOverlay(t, root, edits, map[string]string{"iam/aspect/added_test.go": "e2e/newfield/testdata/added_test.go"})
-	test := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-vet=off", "-overlay", overlay, "-v", "./iam/aspect", "-releases", strings.Join(programs, ","))
+	test := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-vet=off", "-overlay", overlay, "-v", "./iam/aspect", "-release", releases.Doorward(t))
 	test.Dir = root
 	out, err := test.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "--- PASS: TestReleasedSidecars") {
+	if err != nil || !strings.Contains(string(out), "--- PASS: TestAReleasedSidecar") {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	t.Logf("%s", out)

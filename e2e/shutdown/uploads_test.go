@@ -179,7 +179,7 @@ func TestVersitygwStoresNoInterruptedUpload(t *testing.T) {
 
 func TestAnUploadFinishesWithASidecarOfTheLatestRelease(t *testing.T) {
 	t.Parallel()
-	released := releases.Doorward(t, releases.Latest(t))
+	released := releases.Doorward(t)
 	s := newSite(t)
 	s.startNode()
 	var join struct{ Token string }

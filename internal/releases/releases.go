@@ -1,66 +1,52 @@
-// Package releases finds the programs of earlier releases, which the Makefile builds into bin. Only tests import it.
+// Package releases finds the programs of the previous release, which the Makefile builds into bin. Only tests import it.
 //
-// CI builds only the latest release, so a test that runs an older one belongs to a suite. In a suite, a missing program fails the
-// test. Elsewhere it skips the test, because a shallow clone cannot build any release.
+// In a suite, a missing program fails the test. Elsewhere it skips the test, because a shallow clone cannot build the release.
 package releases
 
 import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
 
-	"github.com/doorward/doorward/internal/glob"
 	"github.com/doorward/doorward/internal/tier"
 )
 
-// All returns the commits of all releases, oldest first.
-func All(t testing.TB) []string {
+// Commit returns the commit of the previous release.
+func Commit(t testing.TB) string {
 	t.Helper()
 	makefile, err := os.ReadFile(filepath.Join(findRoot(t), "Makefile"))
-	match := regexp.MustCompile(`(?m)^PREVIOUS \?= (.+)$`).FindSubmatch(makefile)
+	match := regexp.MustCompile(`(?m)^PREVIOUS := (\w+)$`).FindSubmatch(makefile)
 	if match == nil {
-		t.Fatalf("the Makefile does not list the releases in PREVIOUS: %v", err)
+		t.Fatalf("the Makefile does not name the release in PREVIOUS: %v", err)
 	}
-	return strings.Fields(string(match[1]))
+	return string(match[1])
 }
 
-// Latest returns the commit of the latest release.
-func Latest(t testing.TB) string {
+// Doorward returns the absolute path of the release's doorward. Its feature level is iam.MinimumLevel.
+func Doorward(t testing.TB) string {
 	t.Helper()
-	all := All(t)
-	return all[len(all)-1]
+	return findProgram(t, "doorward")
 }
 
-// Doorward returns the absolute path of a release's doorward. The file's name is previous-LEVEL-COMMIT.
-func Doorward(t testing.TB, commit string) string {
+// FileServer returns the absolute path of the release's doorward-s3, which is in the folder of its doorward.
+func FileServer(t testing.TB) string {
 	t.Helper()
-	return findProgram(t, "previous-*-", commit)
+	return findProgram(t, "doorward-s3")
 }
 
-// FileServer returns the absolute path of a release's doorward-s3.
-func FileServer(t testing.TB, commit string) string {
+func findProgram(t testing.TB, name string) string {
 	t.Helper()
-	return findProgram(t, "s3-server-", commit)
-}
-
-func findProgram(t testing.TB, prefix, commit string) string {
-	t.Helper()
-	isSuite := os.Getenv(tier.Variable) != ""
-	if !isSuite && commit != Latest(t) {
-		t.Fatalf("CI does not build the release %s: move this test to the suite fleet", commit)
-	}
-	found, err := glob.In(filepath.Join(findRoot(t), "bin"), prefix+commit)
+	commit := Commit(t)
+	path := filepath.Join(findRoot(t), "bin", commit, name)
+	_, err := os.Stat(path)
 	switch {
+	case err != nil && os.Getenv(tier.Variable) != "":
+		t.Fatalf("the release %s is missing: `make latest-release` builds it from the Git history", commit)
 	case err != nil:
-		t.Fatal(err)
-	case len(found) == 0 && isSuite:
-		t.Fatalf("the release %s is missing: `make previous-%[1]s` builds it from the Git history", commit)
-	case len(found) == 0:
-		t.Skipf("NOT TESTED: the release %s, which `make previous-%[1]s` builds from the Git history", commit)
+		t.Skipf("NOT TESTED: the release %s, which `make latest-release` builds from the Git history", commit)
 	}
-	return found[0]
+	return path
 }
 
 // findRoot returns the top directory of the checkout, which has the folder .ci.

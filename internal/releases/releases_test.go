@@ -26,36 +26,34 @@ func (r *recorder) stop(format string, args []any) {
 
 func TestNoReleaseIsSilentlyUntested(t *testing.T) {
 	t.Chdir(t.TempDir())
-	for _, dir := range []string{".ci", "bin", "tests"} {
+	for _, dir := range []string{".ci", "bin", "bin/new", "tests"} {
 		if err := os.Mkdir(dir, 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for _, name := range []string{"Makefile", "bin/previous-4-old", "bin/previous-5-new"} {
-		if err := os.WriteFile(name, []byte("PREVIOUS ?= old new\n"), 0o600); err != nil {
+	for _, name := range []string{"Makefile", "bin/new/doorward"} {
+		if err := os.WriteFile(name, []byte("PREVIOUS := new\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	t.Chdir("tests")
 	for _, row := range []struct {
-		find                func(testing.TB, string) string
-		suite, commit, want string
+		find        func(testing.TB) string
+		suite, want string
 	}{
-		{Doorward, "", "new", "previous-5-new"},
-		{Doorward, "", "old", "fails: CI does not build"},
-		{Doorward, "fleet", "old", "previous-4-old"},
-		{FileServer, "", "new", "skips: NOT TESTED"},
-		{FileServer, "fleet", "new", "fails: the release new is missing"},
+		{Doorward, "", "bin/new/doorward"},
+		{FileServer, "", "skips: NOT TESTED"},
+		{FileServer, "fleet", "fails: the release new is missing"},
 	} {
 		t.Setenv(tier.Variable, row.suite)
 		r, done := &recorder{TB: t}, make(chan struct{})
 		go func() {
 			defer close(done)
-			r.outcome = row.find(r, row.commit)
+			r.outcome = row.find(r)
 		}()
 		<-done
 		if !strings.Contains(r.outcome, row.want) {
-			t.Errorf("%s in the suite %q: got %q, want %q", row.commit, row.suite, r.outcome, row.want)
+			t.Errorf("in the suite %q: got %q, want %q", row.suite, r.outcome, row.want)
 		}
 	}
 }

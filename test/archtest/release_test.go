@@ -1,25 +1,20 @@
 package archtest
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
-	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/iam"
 )
 
-// A release that is missing from the Makefile or the manifests could be broken without a failing test.
-func TestEveryReleaseHasAManifestAndIsCompared(t *testing.T) {
-	var manifests []string
-	paths, _ := filepath.Glob("../../iam/wire/testdata/released/level-*")
-	for _, path := range paths {
-		manifests = append(manifests, path[strings.LastIndexByte(path, '-')+1:])
-	}
-	slices.Sort(manifests)
-	list := findInFile(t, "Makefile", `(?m)^PREVIOUS \?= (.*)`)
-	if releases := slices.Sorted(strings.FieldsSeq(list)); !slices.Equal(releases, manifests) {
-		t.Errorf("the Makefile lists the releases %v, but iam/wire/testdata/released has %v: see RELEASING.md", releases, manifests)
+// Without a manifest, neither the formats nor the archived data of the release would be tested.
+func TestThePreviousReleaseHasAManifest(t *testing.T) {
+	commit := findInFile(t, "Makefile", `(?m)^PREVIOUS := (.*)`)
+	if _, err := os.Stat(fmt.Sprintf("../../iam/wire/testdata/released/level-%d-%s", iam.MinimumLevel, commit)); err != nil {
+		t.Errorf("the Makefile names the release %s, whose level must be iam.MinimumLevel: see RELEASING.md: %v", commit, err)
 	}
 }
 

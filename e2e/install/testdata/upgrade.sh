@@ -1,4 +1,4 @@
-# A host runs every unit of release c7902439, and gets the new package under traffic. Then its settings change.
+# A host runs every unit of the previous release, and gets the new package under traffic. Then its settings change.
 set -eux -o pipefail
 until_() { for _ in $(seq 1200); do if "$@" >/dev/null 2>&1; then return; fi; sleep 0.1; done; "$@"; }
 refused() { if "$@"; then return 1; fi; }
@@ -23,23 +23,9 @@ reports() { doorward status --output json >status.json && [ "$(grep -c "\"code\"
 s3() { curl -s --aws-sigv4 aws:amz:us-east-1:s3 --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "$@"; }
 bucket=http://127.0.0.1:8080/photos
 
-# The released package: its programs, units, settings and scripts, in the layout that both packages have.
 if dpkg -s doorward >/dev/null 2>&1; then dpkg -P doorward; fi
-tar -xf released.tar
-install -D previous-13-c7902439 old/usr/bin/doorward
-install -D s3-server-c7902439 old/usr/bin/doorward-s3
-install -D -m 644 -t old/usr/lib/systemd/system deploy/systemd/*.{service,socket,timer}
-install -D -m 644 deploy/systemd/doorward.sysusers.conf old/usr/lib/sysusers.d/doorward.conf
-install -D -m 644 deploy/systemd/doorward.tmpfiles.conf old/usr/lib/tmpfiles.d/doorward.conf
-install -D -m 644 -t old/etc/doorward deploy/config/*.yaml
-install -D deploy/package/installed.sh old/DEBIAN/postinst
-install deploy/package/removing.sh old/DEBIAN/prerm
-install deploy/package/removed.sh old/DEBIAN/postrm
-printf '/etc/doorward/%s.yaml\n' server sidecar gateway >old/DEBIAN/conffiles
-dpkg-deb -f doorward.deb | sed 's/^Version: .*/Version: 0~released/' >old/DEBIAN/control
-dpkg-deb -b -Znone old old.deb >/dev/null
-dpkg -i old.deb
-rm -r old old.deb
+dpkg -i released.deb
+cp /usr/bin/doorward released-doorward
 
 # The node needs a variable of server.env to start.
 sed -i '/^encryption_key:/d; /^  file: /d' /etc/doorward/server.yaml
@@ -85,12 +71,10 @@ refused grep -v '^\(200\|50[023]\) ' uploads
 test "$(grep -c '^500 ' uploads)" -le 2 # only an upload that reaches the S3 server while it stops
 s3 -f -w '\n' $(sed -n "s,^200 ,$bucket/,p" uploads) | cmp - <(sed -n 's/^200 //p' uploads)
 
-# The released command cannot back up the upgraded store, and names the remedy.
-isUpgraded() { doorward cluster status 2>&1 | grep 'cluster version' | grep -v 'cluster version 13'; }
-until_ isUpgraded
+# The released command backs up the upgraded store.
 echo passphrase >pass
-refused ./previous-13-c7902439 backup save old.age --passphrase-file pass 2>error
-grep 'Upgrade this command' error
+./released-doorward backup save old.age --passphrase-file pass
+doorward backup inspect old.age --passphrase-file pass
 
 # When a reload returns, the new settings are in effect.
 echo 'request_log: /var/lib/doorward-gateway/requests' >>/etc/doorward/gateway.yaml

@@ -1,10 +1,10 @@
-# The chart of 0.17 is upgraded, with each S3 server. Then two gateways in front of another S3 server restart, and lose no request.
+# The chart of the previous release is upgraded, with each S3 server. Then two gateways in front of another S3 server restart, and lose no request.
 mkdir released
-git -c safe.directory="$checkout" -C "$checkout" archive 55d7e3cf deploy/helm | tar -x -C released
+git -c safe.directory="$checkout" -C "$checkout" archive "$release" deploy/helm | tar -x -C released
 image=image.repository=registry.example.org/doorward,image.tag
 install_and_upgrade() {
 	kubectl create namespace $namespace
-	helm install doorward released/deploy/helm/doorward --namespace $namespace --set $image=0.17 "$@" >/dev/null
+	helm install doorward released/deploy/helm/doorward --namespace $namespace --set $image=previous "$@" >/dev/null
 	k rollout status statefulset/doorward-s3
 	block install 2
 	block install 3
@@ -18,7 +18,7 @@ install_and_upgrade() {
 	doorward user show alice
 }
 namespace=rescue
-install_and_upgrade
+install_and_upgrade --set s3.server=versitygw
 has versity/versitygw k get pod doorward-s3-0 -o yaml
 stop_forwarding
 helm uninstall doorward --namespace rescue

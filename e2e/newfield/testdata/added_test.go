@@ -35,7 +35,7 @@ import (
 	"github.com/doorward/doorward/sidecar/replica"
 )
 
-var releases = flag.String("releases", "", "the released programs, separated by commas")
+var release = flag.String("release", "", "the program of the previous release")
 
 const account = iam.FirstAccount
 
@@ -111,33 +111,28 @@ func (n *node) waitForSidecar(t *testing.T) {
 	})
 }
 
-func TestReleasedSidecarsSkipGrantsAndAreRejectedByRestrictions(t *testing.T) {
-	for program := range strings.SplitSeq(*releases, ",") {
-		t.Run(filepath.Base(program), func(t *testing.T) {
-			t.Parallel()
-			n := startNode(t, user("s", "first", ""), bucket("first"))
-			readLog := startReleasedSidecar(t, program, n.address)
-			n.waitForSidecar(t)
-			for _, changes := range [][]iam.Change{{user("s", "second", ""), bucket("second")}, nil, {user("", "", ""), bucket("")}, {user("", "third", "")}} {
-				n.write(changes...)
-				n.waitForSidecar(t)
-			}
-			if needs := n.Needs(n.view.Load().Index()); !n.hasFollower(func(f feed.Follower) bool { return f.Level() < needs }) {
-				t.Errorf("the sidecar is not outdated for a grant of level %d", needs)
-			}
+func TestAReleasedSidecarSkipsGrantsAndIsRejectedByRestrictions(t *testing.T) {
+	n := startNode(t, user("s", "first", ""), bucket("first"))
+	readLog := startReleasedSidecar(t, *release, n.address)
+	n.waitForSidecar(t)
+	for _, changes := range [][]iam.Change{{user("s", "second", ""), bucket("second")}, nil, {user("", "", ""), bucket("")}, {user("", "third", "")}} {
+		n.write(changes...)
+		n.waitForSidecar(t)
+	}
+	if needs := n.Needs(n.view.Load().Index()); !n.hasFollower(func(f feed.Follower) bool { return f.Level() < needs }) {
+		t.Errorf("the sidecar is not outdated for a grant of level %d", needs)
+	}
 
-			restricted := n.write(user("", "third", "restricted"))
-			wait.Until(t, "the sidecar logs why it is rejected", func() bool { return strings.Contains(readLog(), "would not enforce") })
-			wait.Until(t, "the sidecar is disconnected", func() bool { return !n.hasFollower(func(f feed.Follower) bool { return f.Left.IsZero() }) })
-			if n.hasFollower(func(f feed.Follower) bool { return f.Index >= restricted }) {
-				t.Error("the sidecar has applied the restricted record")
-			}
-			n.write(user("", "third", ""))
-			n.waitForSidecar(t)
-			if log := readLog(); strings.Contains(log, "differs") {
-				t.Errorf("the sidecar found a mismatch:\n%s", log)
-			}
-		})
+	restricted := n.write(user("", "third", "restricted"))
+	wait.Until(t, "the sidecar logs why it is rejected", func() bool { return strings.Contains(readLog(), "would not enforce") })
+	wait.Until(t, "the sidecar is disconnected", func() bool { return !n.hasFollower(func(f feed.Follower) bool { return f.Left.IsZero() }) })
+	if n.hasFollower(func(f feed.Follower) bool { return f.Index >= restricted }) {
+		t.Error("the sidecar has applied the restricted record")
+	}
+	n.write(user("", "third", ""))
+	n.waitForSidecar(t)
+	if log := readLog(); strings.Contains(log, "differs") {
+		t.Errorf("the sidecar found a mismatch:\n%s", log)
 	}
 }
 
