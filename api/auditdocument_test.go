@@ -5,14 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/api/form"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 func TestAFileInPlaceOfAPolicyIsAuditedByItsSize(t *testing.T) {
 	t.Parallel()
-	w, dir := auditedAt(t, wire.FeatureLevel)
+	w, dir := audited(t)
 	alice := w.user("alice")
 	for _, file := range []string{`{"secret": "Kx7q"}`, "alice:Kx7q\n", "“Kx7q”"} {
 		for _, caller := range []credentials{w.root, alice} {
@@ -34,7 +32,7 @@ func TestAFileInPlaceOfAPolicyIsAuditedByItsSize(t *testing.T) {
 	w.call(w.root, "CreatePolicy", "PolicyName", "mistyped", "PolicyDocument", `{"Statement": {"Action" "sts:GetSessionToken"}}`)
 
 	var all strings.Builder
-	for _, r := range w.recorded(audit.StoreDir(dir)) {
+	for _, r := range w.recorded(dir) {
 		text := fmt.Sprintln(r.Action, r.Parameters)
 		if strings.Contains(text, "Kx7q") {
 			t.Errorf("recorded: %s", text)

@@ -6,13 +6,11 @@ import (
 
 	goldap "github.com/go-ldap/ldap/v3"
 
-	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/ldap"
 	"github.com/doorward/doorward/api/ldap/slapdtest"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // atSidecar resolves credentials from only the fields that sidecars receive.
@@ -160,9 +158,9 @@ type directoryWorld struct {
 	admin  *goldap.Conn
 }
 
-func newDirectoryWorldAt(t *testing.T, level uint16) *directoryWorld {
+func newDirectoryWorld(t *testing.T) *directoryWorld {
 	t.Helper()
-	d := &directoryWorld{world: newWorldAt(t, level, call.Config{}), config: ldap.Config{
+	d := &directoryWorld{world: newWorld(t), config: ldap.Config{
 		URL: slapdtest.Start(t), LookupDN: slapdtest.LookupDN, LookupPassword: slapdtest.LookupPassword, UserBase: "ou=people," + slapdtest.Base,
 		Policies: map[string][]string{slapdtest.AliceDN: {"members"}, slapdtest.BobDN: {"members"}},
 	}}
@@ -200,10 +198,12 @@ func (d *directoryWorld) review() { d.check(d.checkDirectory(account)) }
 
 func TestAnLDAPUsersGrantBelongsToThatEntryAlone(t *testing.T) {
 	t.Parallel()
-	d := newDirectoryWorldAt(t, 11)
+	d := newDirectoryWorld(t)
 	early := sessionOf(d.login("alice"))
-	d.want(d.json(early, "POST", "/v1/access-requests", someReads), 503, "ServiceUnavailable")
-	d.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
+	stored, _ := d.store.View().Session(iam.AccessKeyID(early.id))
+	old := *stored
+	old.Tags, old.Subject, old.Holder = nil, "", nil // as before iam.FederationLevel
+	d.putOldRecords(iam.Change{Session: &old})
 	d.want(d.json(early, "POST", "/v1/access-requests", someReads), 403, "AccessDenied")
 
 	alice, bob := sessionOf(d.login("alice")), sessionOf(d.login("bob"))

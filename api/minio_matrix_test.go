@@ -164,10 +164,7 @@ func (w *world) isRecorded(by credentials, action, query string) {
 	if err := log.Flush(w.t.Context()); err != nil {
 		w.t.Fatal(err)
 	}
-	newest, _, err := log.Head()
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	newest, _ := log.Head()
 	entries, err := log.Read(newest-min(newest, 50), 50)
 	if err != nil {
 		w.t.Fatal(err)

@@ -31,14 +31,13 @@ func (w *world) wantPOSIX(situation, want string, callers ...credentials) {
 
 func TestPOSIXIDsComeFromTheDirectory(t *testing.T) {
 	t.Parallel()
-	d := newDirectoryWorldAt(t, 11)
+	d := newDirectoryWorld(t)
 	source := &iam.POSIXSource{UID: iam.DefaultUIDName, GID: iam.DefaultGIDName, Range: iam.POSIXRange{UIDs: iam.IDRange{Min: 10000, Max: 19999}, GIDs: iam.IDRange{Min: 100, Max: 100}}}
 	d.pass(max(0, time.Since(d.server.node.Now()))) // a user cannot be older than its entry
 	d.configure(source)
-	early := sessionOf(d.login("alice"))
-	service := d.newServiceAccount(early)
-	d.wantPOSIX("before all nodes are upgraded", "", early, service)
-	d.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
+	service := d.newServiceAccount(sessionOf(d.login("alice")))
+	d.putOldUser("alice", func(u *iam.User) { u.Tags, u.UUID = nil, "" }) // as before iam.FederationLevel
+	d.wantPOSIX("after an upgrade", "", service)
 	d.configure(nil)
 	d.review()
 	d.wantPOSIX("by default", "", sessionOf(d.login("alice")), service)

@@ -3,6 +3,7 @@ package api
 import (
 	"testing"
 
+	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
@@ -85,8 +86,8 @@ func TestATenantApprovesPOSIXIDsOnlyWithinItsRange(t *testing.T) {
 
 func TestPOSIXIDsOfAnEarlierLevelAreNotApproved(t *testing.T) {
 	t.Parallel()
-	d := newDirectoryWorldAt(t, 12)
-	d.mustJSON(d.root, "POST", "/v1/users", `{"name":"ann","posix":{"uid":1001,"gid":100}}`)
+	d := newWorldAt(t, 12, call.Config{})
+	d.propose(iam.CreateUser{User: iam.User{Account: account, Name: "ann", Path: "/", ID: "AIDAANN", POSIX: &iam.POSIX{UID: 1001, GID: 100}}})
 	d.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	d.wantApproved("after the upgrade", d.store.View().Store().Account, "ann", false)
 }

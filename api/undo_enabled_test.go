@@ -3,7 +3,6 @@ package api
 import (
 	"testing"
 
-	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -92,18 +91,16 @@ func TestAnUndoThatEnablesNoKeyMarksNone(t *testing.T) {
 
 func TestTheCreationOfARestoredKeyCanBeUndone(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint16{iam.LeakLevel - 1, iam.LeakLevel} {
-		w := newWorldAt(t, level, call.Config{})
-		key := w.user("bob")
-		created := w.newest()
-		w.setKeyStatus(w.root, "bob", key, "Inactive")
-		w.mustUndo(w.root, w.newest())
-		if k, _ := w.store.View().AccessKey(iam.AccessKeyID(key.id)); (k.EnabledBy != nil) != (level >= iam.LeakLevel) {
-			t.Errorf("level %d: the key is enabled by %v", level, k.EnabledBy)
-		}
-		w.mustUndo(w.root, created)
-		if w.authenticates(key) {
-			t.Errorf("level %d: the key still works", level)
-		}
+	w := newWorld(t)
+	key := w.user("bob")
+	created := w.newest()
+	w.setKeyStatus(w.root, "bob", key, "Inactive")
+	w.mustUndo(w.root, w.newest())
+	if k, _ := w.store.View().AccessKey(iam.AccessKeyID(key.id)); k.EnabledBy == nil {
+		t.Error("the key does not record who has enabled it")
+	}
+	w.mustUndo(w.root, created)
+	if w.authenticates(key) {
+		t.Error("the key still works")
 	}
 }

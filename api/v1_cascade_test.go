@@ -7,9 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/tier"
 )
 
@@ -144,19 +142,17 @@ func TestAPolicyIsDetachedFromEverybody(t *testing.T) {
 // from everybody, by a caller who may not take it from them.
 func TestAPolicyIsDetachedFromThoseAloneWhoWereAskedAbout(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint16{iam.ManyLevel - 1, wire.FeatureLevel} {
-		w := newWorldAt(t, level, call.Config{})
-		w.user("alice")
-		w.user("boss")
-		w.must(w.root, "AttachUserPolicy", "UserName", "alice", "PolicyArn", string(readonly))
-		limited := w.user("limited", allow("iam:ListEntitiesForPolicy", "*"), allow("iam:DetachUserPolicy", "arn:aws:iam::000000000000:user/alice"))
-		w.store.gate = func() {
-			w.store.gate = nil
-			w.propose(iam.AttachPolicy{To: iam.Ref{Account: account, Kind: iam.KindUser, Name: "boss"}, Policy: readonly})
-		}
-		w.want(w.json(limited, "POST", "/v1/policies/detach", `{"policy":"`+string(readonly)+`"}`), 403, "AccessDenied")
-		if left := w.must(w.root, "ListEntitiesForPolicy", "PolicyArn", string(readonly)).texts("UserName"); !slices.Contains(left, "boss") {
-			t.Errorf("at level %d, %q have the policy", level, left)
-		}
+	w := newWorld(t)
+	w.user("alice")
+	w.user("boss")
+	w.must(w.root, "AttachUserPolicy", "UserName", "alice", "PolicyArn", string(readonly))
+	limited := w.user("limited", allow("iam:ListEntitiesForPolicy", "*"), allow("iam:DetachUserPolicy", "arn:aws:iam::000000000000:user/alice"))
+	w.store.gate = func() {
+		w.store.gate = nil
+		w.propose(iam.AttachPolicy{To: iam.Ref{Account: account, Kind: iam.KindUser, Name: "boss"}, Policy: readonly})
+	}
+	w.want(w.json(limited, "POST", "/v1/policies/detach", `{"policy":"`+string(readonly)+`"}`), 403, "AccessDenied")
+	if left := w.must(w.root, "ListEntitiesForPolicy", "PolicyArn", string(readonly)).texts("UserName"); !slices.Contains(left, "boss") {
+		t.Errorf("%q have the policy", left)
 	}
 }

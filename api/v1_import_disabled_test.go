@@ -4,11 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/migrate"
 	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 const annsSecret = "Correct-Horse-1"
@@ -40,8 +38,8 @@ func (w *world) changeAnn(step string) {
 		w.mustJSON(w.root, "PATCH", "/v1/users/ann", `{"status":"Active"}`)
 	case "undo":
 		w.mustUndo(w.root, w.newest())
-	case "upgrade":
-		w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
+	case "disable-unrecorded": // as before iam.DisabledByLevel
+		w.putOldUser("ann", func(u *iam.User) { u.Status = iam.Inactive })
 	case "import":
 		in = from("csv:staff", in.Document)
 		in.Adopt = []string{"user/ann"}
@@ -83,20 +81,13 @@ func TestApplyEnablesOnlyTheUsersThatItsFilesDisabled(t *testing.T) {
 		"an adopted user stays disabled":            {"import-disabled", false},
 		"an undo that disables counts as a call":    {"apply-disabled apply undo", false},
 		"an undo that enables removes the marks":    {"apply-disabled enable disable undo apply-disabled", true},
-		"the former level enables the user":         {"former apply disable", true},
-		"the former level's undo records nothing":   {"former apply-disabled apply undo", true},
-		"an upgrade protects no earlier disabling":  {"former apply disable upgrade", true},
-		"disabling the user again does":             {"former apply disable upgrade disable", false},
+		"an upgrade protects no earlier disabling":  {"apply disable-unrecorded", true},
+		"disabling the user again does":             {"apply disable-unrecorded disable", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			level := wire.FeatureLevel
-			steps, isFormer := strings.CutPrefix(row.steps, "former ")
-			if isFormer {
-				level = iam.DisabledByLevel - 1
-			}
-			w := newWorldAt(t, level, call.Config{})
-			for step := range strings.FieldsSeq(steps + " apply") {
+			w := newWorld(t)
+			for step := range strings.FieldsSeq(row.steps + " apply") {
 				w.changeAnn(step)
 			}
 			if got := w.authenticates(credentials{"ann", annsSecret, ""}); got != row.isEnabled {

@@ -11,7 +11,6 @@ import (
 	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/tier"
 )
 
@@ -80,28 +79,6 @@ func TestAReviewReadsTheAuditLogOnce(t *testing.T) {
 	w.must(w.root, "AttachUserPolicy", "UserName", "USER7", "PolicyArn", home+"policy/read")
 	if got := w.givers(10)["user7 read"]; got != "root" {
 		t.Errorf("user7 has the policy again by %q", got)
-	}
-}
-
-// TestAReviewBelievesTheLogThatCounts: a node takes up the log of the store when all nodes know it.
-func TestAReviewBelievesTheLogThatCounts(t *testing.T) {
-	t.Parallel()
-	level := wire.LevelOf(iam.PutRecords{})
-	w, _ := auditedAt(t, level-1)
-	boss := w.user("boss", allow("*", "*"))
-	w.must(w.root, "CreatePolicy", "PolicyName", "read", "PolicyDocument", allow("s3:GetObject", "*"))
-	w.must(boss, "AttachUserPolicy", "UserName", "boss", "PolicyArn", home+"policy/read")
-	if got := w.givers(1)["boss read"]; got != "user/boss" {
-		t.Errorf("boss has the policy by %q", got)
-	}
-	w.propose(iam.RaiseLevel{Level: level})
-	w.must(boss, "DetachUserPolicy", "UserName", "boss", "PolicyArn", home+"policy/read")
-	w.must(w.root, "AttachUserPolicy", "UserName", "boss", "PolicyArn", home+"policy/read")
-	for range 20 { // the store's log becomes longer than the node's was
-		w.must(w.root, "TagUser", "UserName", "boss", "Tags.member.1.Key", "a", "Tags.member.1.Value", "b")
-	}
-	if got := w.givers(1)["boss read"]; got != "root" {
-		t.Errorf("boss has the policy again by %q", got)
 	}
 }
 

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // redirect is where the console is in these tests.
@@ -31,11 +30,6 @@ type signInWorld struct {
 }
 
 func newSignInWorld(t *testing.T) *signInWorld {
-	t.Helper()
-	return newSignInWorldAt(t, wire.FeatureLevel)
-}
-
-func newSignInWorldAt(t *testing.T, level uint16) *signInWorld {
 	t.Helper()
 	idp := newIdentityProvider(t)
 	s := &signInWorld{idp: idp, claims: `,"groups":["staff"],"preferred_username":"Ann Lee"`, nonce: "nonce-1", codes: map[string]string{}}
@@ -56,7 +50,7 @@ func newSignInWorldAt(t *testing.T, level uint16) *signInWorld {
 			keys.ServeHTTP(w, r)
 		}
 	})
-	s.world = newWorldAt(t, level, call.Config{Identity: idp.verifier()})
+	s.world = newWorldAs(t, call.Config{Identity: idp.verifier()})
 	s.arn = s.must(s.root, "CreateOpenIDConnectProvider", "Url", "https://idp.example.com", "ClientIDList.member.1", "console").text("OpenIDConnectProviderArn")
 	s.mustJSON(s.root, "PUT", "/v1/identity-providers/"+url.PathEscape(s.arn)+"/sign-in",
 		`{"name":"Example","client_id":"console","client_secret":"s3cr3t/+","addresses":["`+redirect+`"]}`)

@@ -215,7 +215,7 @@ func newWorldAs(t testing.TB, config call.Config) *world {
 	return newWorldAt(t, wire.FeatureLevel, config)
 }
 
-// newWorldAt starts at a given cluster version. Only tests of an upgrade need an older one than the current.
+// newWorldAt starts at a given cluster version. Only tests of the raise need an older one than the current.
 func newWorldAt(t testing.TB, level uint16, config call.Config) *world {
 	t.Helper()
 	root := seal.NewRoot()
@@ -247,6 +247,21 @@ func newWorldAt(t testing.TB, level uint16, config call.Config) *world {
 	t.Cleanup(w.checkIntact)
 	t.Cleanup(w.http.Close)
 	return w
+}
+
+// putOldRecords stores records in a form that only earlier releases wrote.
+func (w *world) putOldRecords(changes ...iam.Change) {
+	s := w.takeSnapshot()
+	s.View = s.View.Apply(s.View.Index(), changes)
+	w.store.machine.Load(s)
+}
+
+// putOldUser replaces a user of the first account by the record that change makes of it.
+func (w *world) putOldUser(name string, change func(*iam.User)) {
+	stored, _ := w.store.View().User(account, name)
+	u := *stored
+	change(&u)
+	w.putOldRecords(iam.Change{User: &u})
 }
 
 // checkIntact fails the test if anything has written to a stored record.

@@ -220,7 +220,7 @@ func (s seed) WriteTo(w io.Writer) (int64, error) {
 		return 0, err
 	}
 	s.machine.Load(s.backup)
-	s.machine.BeginEpoch(newEpoch(), iam.At(s.cfg.Now()))
+	s.machine.BeginEpoch(newEpoch(), iam.At(s.cfg.Now()), s.cfg.floor())
 	s.machine.SkipTo(s.first)
 	if err := s.usages.open(); err != nil {
 		return 0, err

@@ -48,6 +48,10 @@ var (
 	// Nothing happened; it is accepted a moment after the last node was upgraded.
 	ErrLevel = errors.New("cluster: not every node supports this command yet; upgrade them all (doorward cluster status)")
 
+	// ErrTooOld: the store is below iam.MinimumLevel, and the leader has not raised it. Nothing happened.
+	ErrTooOld = fmt.Errorf("cluster: the data is from a build before the previous release, and cannot be upgraded while a node runs such a build; "+
+		"stop or upgrade those nodes (doorward cluster status); %w", iam.ErrUnchanged)
+
 	// ErrNotInitialized: the node belongs to no cluster yet; run init or join.
 	ErrNotInitialized = errors.New("cluster: node is not initialised (run doorward init or doorward join)")
 

@@ -29,7 +29,7 @@ func (h handler) Propose(commands [][]byte) []peer.Proposed {
 	ctx, cancel := h.bounded()
 	defer cancel()
 	results := make([]peer.Proposed, len(commands))
-	if err := h.node.checkNotSuperseded(); err != nil && !onlySkipIndexes(commands) { // the other node is of an earlier version, or does not know yet
+	if err := h.node.checkNotSuperseded(); err != nil && !onlySkipIndexes(commands) { // the other node does not know yet
 		for i := range results {
 			results[i].Err = err
 		}

@@ -19,7 +19,7 @@ type Operation struct {
 	Issued  []iam.AccessKeyID // the new root key
 }
 
-// recordsOperations reports whether the node writes audit records of operations. A cluster with very old nodes has no audit log.
+// recordsOperations reports whether the node writes audit records of operations. The state of the first release has no audit log.
 func (c *Config) recordsOperations(v *state.View) bool {
 	return c.Audit != nil && c.EncodeOperation != nil && v.Level() >= wire.LevelOf(iam.PutRecords{})
 }

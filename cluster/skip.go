@@ -5,7 +5,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
@@ -28,18 +27,15 @@ func (n *store) leaderReadIndex(ctx context.Context) (uint64, error) {
 	return n.stateIndex(entry), nil
 }
 
-// SkipIndexes raises the store's index to at least to. It does nothing while some node is too old for that.
+// SkipIndexes raises the store's index to at least to.
 func (n takeoverNode) SkipIndexes(ctx context.Context, to iam.Index) error {
 	if n.View().Index() >= to {
 		return nil
 	}
-	if _, err := n.Consistent(ctx); err != nil { // a node that is still replaying its log does not know the feature level
+	if _, err := n.catchUp(ctx); err != nil { // a node that is still replaying its log does not know the feature level
 		return err
 	}
-	if err := n.command(ctx, iam.SkipIndexes{To: to}); !errors.Is(err, ErrLevel) {
-		return err
-	}
-	return nil
+	return n.command(ctx, iam.SkipIndexes{To: to})
 }
 
 // onlySkipIndexes reports whether encoded commands do nothing else. A superseded store accepts them, in order to be kept.

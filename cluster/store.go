@@ -86,9 +86,23 @@ func (n *store) ID() string { return n.raft.ID() }
 func (n *store) View() *state.View { return n.machine.View() }
 
 // Consistent returns a view that holds every command whose outcome anyone was told
-// before the call (linearizable). The error is [ErrUnavailable], [ErrDiverged],
-// [ErrStopped] or ctx's.
+// before the call (linearizable), and that is not below the floor. The error is
+// [ErrUnavailable], [ErrTooOld], [ErrDiverged], [ErrStopped] or ctx's.
 func (n *store) Consistent(ctx context.Context) (*state.View, error) {
+	v, err := n.catchUp(ctx)
+	if err != nil || v.Level() >= n.cfg.floor() || v.Store().ClusterID == "" {
+		return v, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, n.cfg.Timeout)
+	defer cancel()
+	if err := n.awaitFloor(ctx); err != nil {
+		return nil, err
+	}
+	return n.View(), nil
+}
+
+// catchUp is Consistent for a store of any level.
+func (n *store) catchUp(ctx context.Context) (*state.View, error) {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.Timeout)
 	defer cancel()
 	if n.diverged.Load() {

@@ -27,9 +27,12 @@ func (n takeoverNode) agent(begun *takeover.Order) *takeover.Agent {
 // Members queries the health of all members.
 func (n takeoverNode) Members(ctx context.Context) (all []takeover.Member) {
 	for _, m := range n.Survey(ctx).Members {
+		if m.Member.ID == n.ID() {
+			m.Member.Address = n.Address() // without a leader, the log has not recorded a new one
+		}
 		all = append(all, takeover.Member{
 			Member: m.Member, Site: cmp.Or(m.Site, m.Record.Site), NeverVotes: m.NeverVotes || m.Record.NeverVotes,
-			Answers: m.Gone == "", Leader: m.Leader, Former: m.Successor.Began != 0, Rival: m.Rival.Address, Version: m.Version, Level: m.Level, Position: m.Nodes[m.Member.ID],
+			Answers: m.Gone == "", Leader: m.Leader, Former: m.Successor.Began != 0, Rival: m.Rival.Address, Position: m.Nodes[m.Member.ID],
 		})
 	}
 	return all

@@ -79,9 +79,12 @@ func (m *Machine) Load(s *wire.Snapshot) {
 // BeginEpoch makes what follows another history than what anybody has heard of it:
 // after a backup was restored, or a log was cut off. Only the owner calls it, and not
 // while the machine takes part in a log. Of two histories the one that began later counts,
-// whatever the clock says; a store below that level cannot write when.
-func (m *Machine) BeginEpoch(epoch uint64, now iam.Time) {
-	v := m.View()
+// whatever the clock says. A store below [iam.HistoryLevel] cannot record when, so the state is first raised to a level that the
+// only member supports.
+func (m *Machine) BeginEpoch(epoch uint64, now iam.Time, level uint16) {
+	raise := Rehearse(m.View(), m.time)
+	_ = raise.Do(iam.RaiseLevel{Level: level}) // fails only before the store is initialized
+	v := m.View().Apply(m.View().Index(), raise.Changes())
 	store := v.Store()
 	store.Epoch = epoch
 	if v.Level() >= iam.HistoryLevel {

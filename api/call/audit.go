@@ -34,17 +34,18 @@ func (c *Call) checkAuditLog() error {
 // digest is the digest of a view's state: its index and its sum.
 func digest(v *state.View) string { return fmt.Sprintf("%d:%s", v.Index(), v.Sum()) }
 
-// Recorded attaches the call's audit record to a command, if every node can read that format. The record is then committed and
-// persisted atomically with the change.
+// Recorded attaches the call's audit record to a command. The record is then committed and persisted
+// atomically with the change.
 func (c *Call) Recorded(cmd iam.Command) (iam.Command, error) {
 	log := c.Node.Audit
 	if log == nil {
 		return cmd, nil
 	}
 	text, err := log.Encode(c.entry(c.action, ""))
-	if c.recordAttached = text != nil; err != nil || !c.recordAttached {
+	if err != nil {
 		return cmd, err
 	}
+	c.recordAttached = true
 	return iam.Recorded{Record: text, Command: cmd}, nil
 }
 

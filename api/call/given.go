@@ -99,10 +99,7 @@ func (n *Node) Given(gifts []string) ([]Given, error) {
 
 // catchUp reads the records that were appended since the last call.
 func (k *grantCache) catchUp(log nodeapi.Auditor) error {
-	newest, _, err := log.Head()
-	if err != nil {
-		return err
-	}
+	newest, _ := log.Head()
 	if err := k.check(log); err != nil {
 		return err
 	}
@@ -122,8 +119,7 @@ func (k *grantCache) catchUp(log nodeapi.Auditor) error {
 	return nil
 }
 
-// check clears the cache if the log no longer has the last record that was read. A node switches to the replicated log once all nodes
-// support it, and truncates uncommitted records.
+// check clears the cache if the log no longer has the last record that was read. A node truncates uncommitted records.
 func (k *grantCache) check(log nodeapi.Auditor) error {
 	if k.last > 0 {
 		entries, err := log.Read(k.last-1, 1)

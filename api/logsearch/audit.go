@@ -52,5 +52,6 @@ func auditHead(c *call.Call) (uint64, audit.Hash, error) {
 	if err := c.Node.Audit.Flush(c.Context); err != nil {
 		c.Node.Log.Warn("the newest calls are not in the audit log yet", slog.Any("error", err))
 	}
-	return c.Node.Audit.Head()
+	sequence, hash := c.Node.Audit.Head()
+	return sequence, hash, nil
 }

@@ -59,7 +59,7 @@ type Auditor interface {
 	Err() error
 	// Flush, Head and Read serve readers of the log. Head and Read include everything that was appended before a Flush.
 	Flush(ctx context.Context) error
-	Head() (uint64, audit.Hash, error)
+	Head() (uint64, audit.Hash)
 	Read(after uint64, limit int) ([]audit.Entry, error)
 	// Backward is [audit.Recorder.Backward].
 	Backward(ctx context.Context, before uint64, accounts []iam.AccountID) iter.Seq2[audit.Line, error]

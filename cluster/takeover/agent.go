@@ -55,8 +55,6 @@ type Member struct {
 	Leader   string // the leader that the node follows
 	Former   bool   // the node knows that its cluster is superseded
 	Rival    string // the address of a node of a rival cluster that the node has seen
-	Version  string
-	Level    uint16
 	Position raft.Position
 }
 

@@ -61,7 +61,7 @@ func (n *Agent) Watch(ctx context.Context) error {
 			}
 			failed = err != nil
 		}
-		if has.Chosen && has.Successor == nil && n.Log.IsLeader() { // Keep may have run without a leader, or beside older nodes
+		if has.Chosen && has.Successor == nil && n.Log.IsLeader() { // Keep may have run without a leader
 			_ = n.Node.SkipIndexes(ctx, recovery.FirstIndex(0, has.Began)) // the next tick retries, and the status reports why writes fail
 		}
 		if time.Since(greeted) >= contactInterval {

@@ -84,7 +84,7 @@ func TestFilesOf81a96e48Open(t *testing.T) {
 // checkArchivedSummary opens the access summary on the day after it was written, because a node discards old rows.
 func checkArchivedSummary(t *testing.T, dir string) {
 	service := must(activity.Open(activity.Config{
-		Dir: dir, Log: slog.Default(), Others: func() []raft.Member { return nil }, Level: func() uint16 { return 12 },
+		Dir: dir, Log: slog.Default(), Others: func() []raft.Member { return nil },
 		Now: func() time.Time { return time.Date(2027, 1, 6, 0, 0, 0, 0, time.UTC) },
 	}))
 	table, _ := service.AccessSummary(t.Context())

@@ -119,7 +119,7 @@ func TestAReleasedSidecarSkipsGrantsAndIsRejectedByRestrictions(t *testing.T) {
 		n.write(changes...)
 		n.waitForSidecar(t)
 	}
-	if needs := n.Needs(n.view.Load().Index()); !n.hasFollower(func(f feed.Follower) bool { return f.Level() < needs }) {
+	if needs := n.Needs(n.view.Load().Index()); !n.hasFollower(func(f feed.Follower) bool { return f.FeatureLevel < needs }) {
 		t.Errorf("the sidecar is not outdated for a grant of level %d", needs)
 	}
 
