@@ -39,7 +39,7 @@ func TestAnEmptyLastUseMeansUnused(t *testing.T) {
 		"used, and older than what is known":              {used: 5, since: 10, want: 5},
 		"there was no room for some uses":                 {used: 20, since: 100, full: true, want: 0},
 		"there was no room for the only use":              {used: -1, since: 100, full: true, want: 0},
-		"a sidecar does not tell":                         {used: -1, since: 100, silent: []string{"old"}, want: 0},
+		"a node does not respond":                         {used: -1, since: 100, silent: []string{"old"}, want: 0},
 		"imported, and perhaps used where it came from":   {used: -1, since: 100, imported: true, want: 30},
 		"imported 30 days ago, and used here 20 days ago": {used: 20, since: 100, imported: true, want: 20},
 	} {
@@ -55,7 +55,7 @@ func TestAnEmptyLastUseMeansUnused(t *testing.T) {
 			}
 			w.propose(iam.CreateRole{Role: made})
 			today := iam.At(w.now()).Day()
-			activity.LastUses = nodeapi.LastUses{Since: today - iam.Day(test.since), Full: test.full, Silent: test.silent, Of: func(by iam.Ref) map[string]iam.Day {
+			activity.LastUses = nodeapi.LastUses{Since: today - iam.Day(test.since), Full: test.full, Nodes: test.silent, Of: func(by iam.Ref) map[string]iam.Day {
 				if by != made.Ref() || test.used < 0 {
 					return nil
 				}
@@ -121,7 +121,7 @@ func TestServiceLastAccessed(t *testing.T) {
 	if bob := ask(arnOf+"bob", "SERVICE_LEVEL"); bob.text("LastAuthenticated") != "" || bob.text("TotalAuthenticatedEntities") != "0" {
 		t.Errorf("bob has used nothing: %s", bob.body)
 	}
-	activity.Silent, activity.Since = []string{"old"}, 0
+	activity.Nodes, activity.Since = []string{"old"}, 0
 	w.pass(2 * time.Minute)
 	if bob := ask(arnOf+"bob", "SERVICE_LEVEL"); bob.text("LastAuthenticated") == "" {
 		t.Errorf("bob may have used S3 where it is not told: %s", bob.body)

@@ -212,8 +212,6 @@ func absent(enrolment string) string {
 func (a *Authorities) lacks(f feed.Follower, byHand bool) string {
 	staged, signs := a.named(Staged), a.named(Signing)
 	switch {
-	case a.Next == Use && f.Trusts == nil:
-		return fmt.Sprintf("its build (%s) does not report which certificate authorities it trusts; upgrade it", f.Version)
 	case a.Next == Use && !slices.Contains(f.Trusts, staged) && byHand:
 		return fmt.Sprintf("its certificate was issued by hand; add the certificate of certificate authority %s to its authority file", staged)
 	case a.Next == Use && !slices.Contains(f.Trusts, staged):

@@ -15,8 +15,8 @@ import (
 // backups tracks when the cluster was last backed up. Nodes exchange the times in health checks, so every node
 // learns them soon and retains them even if the node that served the backup is gone.
 //
-// A backup counts once the client has confirmed that its file is complete. Older clients cannot confirm: their
-// backup counts once it has been sent in full, and the status reports it as unconfirmed.
+// A backup counts once the client has confirmed that its file is complete. Without a confirmation, it
+// counts once it has been sent in full, and the status reports it as unconfirmed.
 type backups struct {
 	dir string
 	now func() time.Time
@@ -30,7 +30,7 @@ type backupTimes struct {
 	taken, confirmedAt iam.Time // zero if there was none; confirmedAt is never after taken
 }
 
-// The files that store the times. Earlier versions use only the first.
+// The files that store the times.
 const (
 	takenFile     = "last-backup"
 	confirmedFile = "last-whole-backup"

@@ -24,14 +24,14 @@ const (
 // lengthHeader is in the response of doorward-s3 to ListBuckets, and sets [dialect.verifiesLength].
 const lengthHeader = "X-Doorward-Verifies-Length"
 
-// twinsHeader is in that response since release 0.17, and ends the guard against [compat.IgnoresTrailingSlash].
+// twinsHeader is in that response, and ends the guard against [compat.IgnoresTrailingSlash].
 const twinsHeader = "X-Doorward-Distinguishes-Folders"
 
 const (
 	findingsInterval = 10 * time.Second
 	// findingsTimeout exceeds the time that the file server waits for a hung mount.
 	findingsTimeout = 30 * time.Second
-	// silentInterval applies to a server that reports no conditions: an earlier release, or stock versitygw.
+	// silentInterval applies to a server that reports no conditions, such as stock versitygw.
 	silentInterval = time.Hour
 )
 

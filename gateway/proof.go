@@ -11,7 +11,7 @@ import (
 
 // gatewayProof shows the nodes that the gateway is a member of the store, so that they trust its forwarding headers.
 type gatewayProof struct {
-	text    string // empty if the node is too old to issue proofs
+	text    string
 	fetched time.Time
 }
 

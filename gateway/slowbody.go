@@ -76,7 +76,7 @@ func (x *exchange) confirmUpload() error {
 		case d.Code() == sigv4.InvalidAccessKeyID:
 			return newS3Error(iam.AccessDenied, http.StatusForbidden, d.Message())
 		case d.Bucket != first.Bucket: // the sidecar is unavailable
-		case d.BucketAccount != first.BucketAccount && first.BucketAccount != "": // an old sidecar reports no owner
+		case d.BucketAccount != first.BucketAccount:
 			return errOwnerChanged
 		default:
 			return nil

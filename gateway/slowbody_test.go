@@ -88,8 +88,7 @@ func withhold(body string, meanwhile func()) io.Reader {
 func TestOnlyASlowRequestMakesAFurtherQuery(t *testing.T) {
 	t.Parallel()
 	allowed := sidecar.Decision{Effect: authz.Allow, Action: "s3:PutObject", Bucket: "bucket", Key: "k", AccessKey: "AKIA", BucketAccount: iam.FirstAccount}
-	ownerless, unavailable := allowed, sidecar.Decision{Refusal: errOldSidecar}
-	ownerless.BucketAccount = ""
+	unavailable := sidecar.Decision{Refusal: errOldSidecar}
 	const fast, size = slowRequest - 1, 2 * maxSmallUpload
 	for _, row := range []struct {
 		name, method    string
@@ -107,7 +106,6 @@ func TestOnlyASlowRequestMakesAFurtherQuery(t *testing.T) {
 		{"an empty upload", "PUT", 0, 0, allowed, unavailable, 1, 200},
 		{"a fast upload", "PUT", size, fast, allowed, unavailable, 1, 200},
 		{"a slow upload", "PUT", size, slowRequest, allowed, allowed, 2, 200},
-		{"a slow upload that began with an old sidecar", "PUT", size, slowRequest, ownerless, allowed, 2, 200},
 		{"a slow upload without a sidecar", "PUT", size, slowRequest, allowed, unavailable, 1 + int(confirmTimeout/confirmRetry), 503},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 )
 
 // checkValues rejects a request in which a header, query parameter or form field does not have its declared form. The sidecar
-// checks the same, unless it is of an earlier release.
+// checks the same, but the gateway signs these values with the key of the S3 server.
 func (x *exchange) checkValues() error {
 	for name, values := range x.in.Header {
 		if !s3.SendsHeader(name) {

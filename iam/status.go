@@ -14,7 +14,7 @@ type GatewayStatus struct {
 	Address string // at which it serves S3 clients; with Name, unique among the reports of a sidecar
 	Backend string // HOST:PORT of the S3 server
 	// Problem is why the S3 server cannot be used, and Warning has the gateway's other health conditions. Each has a line
-	// "CODE: CAUSE" for each condition. Earlier releases send one text without a code.
+	// "CODE: CAUSE" for each condition.
 	Problem string
 	Warning string
 

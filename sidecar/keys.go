@@ -29,7 +29,7 @@ func (a *Authorizer) signingKey(ctx context.Context, who *caller, scope sigv4.Sc
 	if err != nil {
 		return nil, err
 	}
-	if raw.IsStrong { // a key from an older node lacks the mark
+	if raw.IsStrong {
 		who.hasStrongSecret.Store(true)
 	}
 	own := sigv4.Scope{Date: raw.Scope.Date, Region: raw.Scope.Region, Service: sigv4.Service(raw.Scope.Service)}

@@ -32,7 +32,7 @@ func (a *Authorizer) BucketChanged(ctx context.Context, bucket string, by iam.Ac
 }
 
 // GatewayProof returns the proof with which the store's API trusts the forwarding headers of a gateway. It is valid for at
-// least ten minutes. Nodes of earlier releases ignore it.
+// least ten minutes.
 func (a *Authorizer) GatewayProof(ctx context.Context) (string, error) {
 	return a.replica.Witness(ctx, "", wire.GatewaySubject)
 }

@@ -15,16 +15,15 @@ func TestEnrolledSidecarsThatNoNodeReportsAreNamed(t *testing.T) {
 		{ID: "1", Kind: iam.MemberSidecar, Name: "near", Used: 1},
 		{ID: "2", Kind: iam.MemberSidecar, Name: "near", Used: 1}, // another host of the same name
 		{ID: "3", Kind: iam.MemberSidecar, Name: "far", Used: 1},
-		{ID: "4", Kind: iam.MemberSidecar, Name: "old", Used: 1},
 		{ID: "5", Kind: iam.MemberSidecar, Name: "unused"},
 		{ID: "6", Kind: iam.MemberNode, Name: "node", Used: 1},
 	}
 	until := time.Unix(1000, 0)
 	var got []string
-	for _, s := range appendUnseen([]nodeapi.Sidecar{{Name: "near", Enrolment: "1"}, {Name: "old"}}, slices.Values(enrolments), until) {
+	for _, s := range appendUnseen([]nodeapi.Sidecar{{Name: "near", Enrolment: "1"}}, slices.Values(enrolments), until) {
 		got = append(got, fmt.Sprint(s.Name, s.Enrolment, " ", s.Serves && s.Until.Equal(until)))
 	}
-	if want := []string{"far3 true", "near1 false", "near2 true", "old false"}; !slices.Equal(got, want) {
+	if want := []string{"far3 true", "near1 false", "near2 true"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

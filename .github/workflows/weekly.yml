@@ -46,7 +46,7 @@ jobs:
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
-          fetch-depth: 0 # the upgrade tests build earlier releases
+          fetch-depth: 0 # the upgrade tests build the previous release
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/install all
       - if: matrix.target == 'test-tools' || matrix.target == 'test-long SUITE=servers'
@@ -83,7 +83,7 @@ jobs:
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
-          fetch-depth: 0 # the upgrade test builds an earlier release
+          fetch-depth: 0 # the upgrade test builds the previous release
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version: 1.26.x

@@ -15,12 +15,10 @@ func TestLinksAreShortOnlyWithAGateway(t *testing.T) {
 	for _, row := range []struct {
 		name        string
 		probeStatus int
-		isOldStore  bool
 		want        string
 	}{
-		{"a gateway serves short links", http.StatusNoContent, false, "short"},
-		{"another S3 server needs a presigned URL", http.StatusForbidden, false, "presigned"},
-		{"an older store does not know the field", http.StatusNoContent, true, "presigned"},
+		{"a gateway serves short links", http.StatusNoContent, "short"},
+		{"another S3 server needs a presigned URL", http.StatusForbidden, "presigned"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			s3 := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -37,9 +35,6 @@ func TestLinksAreShortOnlyWithAGateway(t *testing.T) {
 				switch isShort := strings.Contains(string(body), `"gateway"`); {
 				case r.URL.Path == "/v1/caller":
 					fmt.Fprintf(w, `{"s3_url":%q}`, s3.URL)
-				case isShort && row.isOldStore:
-					w.WriteHeader(http.StatusBadRequest)
-					fmt.Fprint(w, `{"error":{"code":"InvalidInput","message":"The request body is not the JSON object that is expected: unknown field \"gateway\"."}}`)
 				case isShort:
 					fmt.Fprint(w, `{"url":"short"}`)
 				default:

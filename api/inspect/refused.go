@@ -172,7 +172,7 @@ func findKeyUser(c *call.Call, r *nodeapi.Refusal) string {
 	return ""
 }
 
-// federatedUserOf returns the name of the account's SSO or LDAP user whose credential was denied, or "". Older sidecars do not record it.
+// federatedUserOf returns the name of the account's SSO or LDAP user whose credential was denied, or "".
 func federatedUserOf(c *call.Call, r *nodeapi.Refusal) string {
 	if r.Account != c.Caller.Account {
 		return ""
@@ -224,7 +224,7 @@ func isExplainable(c *call.Call, r *nodeapi.Refusal) bool {
 	return r.Action != "" && r.Principal != "" && r.Account == c.Caller.Account && r.Code == iam.AccessDenied && !r.External
 }
 
-// findSuspension returns the suspension because of which a key was rejected, if it still lasts. Older sidecars do not know of it.
+// findSuspension returns the suspension because of which a key was rejected, if it still lasts.
 func findSuspension(c *call.Call, r *nodeapi.Refusal) *v1.Suspension {
 	key, ok := c.View.AccessKey(r.AccessKey)
 	if !ok || r.Code != sigv4.InvalidAccessKeyID || key.Owner.Account != c.Caller.Account {
@@ -263,7 +263,7 @@ func explainQuery(c *call.Call, r *nodeapi.Refusal, x *v1.RefusedRequest) *v1.Qu
 		return q
 	case isSession:
 		q.Unknown = append(q.Unknown, v1.UnknownSession)
-		if r.Conditions == "" && !r.NoAllow { // an older sidecar: a session policy may have decided
+		if r.Conditions == "" && !r.NoAllow { // saved by an earlier release: a session policy may have decided
 			return nil
 		}
 	}

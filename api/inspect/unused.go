@@ -54,8 +54,8 @@ func ListUnused(c *call.Call) (*v1.Unused, error) {
 	}
 	shown, end, err := call.PageWithin(c, func(after string) iter.Seq[grant] { return listPolicyGrants(c, after) }, grant.marker, keep, maxPoliciesPerPage)
 	return &v1.Unused{
-		Since: formatDay(known.Since), Complete: known.Since <= from && !known.Full && len(known.Nodes)+len(known.Silent) == 0,
-		Policies: found[:len(shown)], Page: v1.Page{Marker: end.Marker}, SilentNodes: c.NodeIDs(known.Nodes), SilentSidecars: allToValidUTF8(known.Silent),
+		Since: formatDay(known.Since), Complete: known.Since <= from && !known.Full && len(known.Nodes) == 0,
+		Policies: found[:len(shown)], Page: v1.Page{Marker: end.Marker}, SilentNodes: c.NodeIDs(known.Nodes),
 	}, err
 }
 

@@ -28,7 +28,7 @@ func (u *LastUses) LastUse(day iam.Day, created iam.Time, origin string, now iam
 
 // blindUntil returns the last day on which a use may have gone unrecorded.
 func (u *LastUses) blindUntil(today iam.Day) iam.Day {
-	if u.Full || len(u.Nodes)+len(u.Silent) > 0 {
+	if u.Full || len(u.Nodes) > 0 {
 		return today
 	}
 	return max(u.Since, 1) - 1
@@ -56,7 +56,6 @@ type LastUses struct {
 	Full   bool                     // some uses were dropped for lack of space
 	NoRoom func(iam.AccountID) bool // reports whether uses of an account were dropped; nil if none were
 	Nodes  []string                 // nodes that did not respond
-	Silent []string                 // sidecars that do not report uses
 }
 
 // Inactive is an [Activity] that records nothing.

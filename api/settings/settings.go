@@ -71,7 +71,7 @@ func UpdateSettings(c *call.Call) (*v1.Settings, error) {
 		}
 	}
 	if wanted.MaxSignInAge == ancestry.DefaultSignInAge {
-		wanted.MaxSignInAge = 0 // nodes of older builds do not know the setting
+		wanted.MaxSignInAge = 0 // which means the default
 	}
 	err := c.Propose(iam.PutSettings{Settings: iam.Settings{
 		PolicySize: wanted.PolicySize, KeysPerUser: wanted.KeysPerUser, ServiceAccounts: wanted.ServiceAccounts,

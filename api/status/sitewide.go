@@ -22,7 +22,7 @@ func (c *checker) checkSiteWideSettings() {
 		findings, unknown := sitewide.Compare(reports)
 		c.raise(findings...)
 		if len(unknown) > 0 && len(reports) > 1 {
-			c.skip(health.Settings, "", "not compared with %s: an earlier release does not report them", health.Abridge(unknown))
+			c.skip(health.Settings, "", "not compared with %s: their settings were not reported", health.Abridge(unknown))
 		}
 	}
 }

@@ -58,7 +58,7 @@ type usageRow struct {
 	key string
 }
 
-// groupUsage selects and adds up rows as the query requests. Older nodes return all rows, ungrouped.
+// groupUsage selects and adds up rows as the query requests.
 func groupUsage(c *call.Call, q *iam.UsageOf, rows []iam.Usage) []*usageRow {
 	var all []*usageRow
 	groups, times, seesAll := map[iam.Usage]*usageRow{}, map[iam.Hour]string{}, bucket.SeesAllBuckets(c)

@@ -281,10 +281,9 @@ type UnusedEntry struct {
 
 // Unused is a page of policies with unused permissions, and the completeness of the usage data.
 type Unused struct {
-	Since          string         `json:"since"`
-	Complete       bool           `json:"complete"`
-	Policies       []UnusedPolicy `json:"policies"`
-	SilentNodes    []string       `json:"silent_nodes,omitempty"`
-	SilentSidecars []string       `json:"silent_sidecars,omitempty"`
+	Since       string         `json:"since"`
+	Complete    bool           `json:"complete"`
+	Policies    []UnusedPolicy `json:"policies"`
+	SilentNodes []string       `json:"silent_nodes,omitempty"`
 	Page
 }

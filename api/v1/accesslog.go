@@ -78,7 +78,7 @@ type AccessEvent struct {
 	Reason       string        `json:"reason,omitempty"` // why a shared file system denied the request
 	Broken       bool          `json:"broken,omitempty"` // the connection was aborted before the end of the response
 
-	// Older gateways write none of the following, and older sidecars do not report the first four.
+	// The events of earlier releases can lack the following.
 	PrincipalID iam.UniqueID `json:"principal_id,omitempty"` // of the user or role
 	Origin      iam.ARN      `json:"origin,omitempty"`       // who started a chain of sessions, or the SSO user who owns the key
 	OriginID    iam.UniqueID `json:"origin_id,omitempty"`
@@ -162,8 +162,7 @@ type AccessLogPage struct {
 	// without a bucket, of all buckets. Only the first page has them.
 	Begins string `json:"begins,omitempty"`
 	Reads  bool   `json:"reads_logged,omitempty"`
-	// Notes are sentences about requests that the search cannot find in any period. Only the first page has them. Older gateways omit
-	// the field.
+	// Notes are sentences about requests that the search cannot find in any period. Only the first page has them.
 	Notes []string `json:"notes"`
 	Page
 }

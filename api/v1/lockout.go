@@ -3,7 +3,6 @@ package v1
 import "github.com/doorward/doorward/iam"
 
 // With LockoutHeader set to RejectLockout, PutBucketPolicy fails with PolicyLocksOutCaller if the caller could not change the policy again.
-// Older nodes ignore the header.
 const (
 	LockoutHeader                 = "X-Doorward-Lockout"
 	RejectLockout                 = "reject"

@@ -74,9 +74,9 @@ struct doorward_answer {
 	struct doorward_text code, message, principal, account, user, access_key, session;
 	struct doorward_text action, resource, policy, statement, needs;
 	struct doorward_text region; /* the right one, if the request was signed for another */
-	struct doorward_text bucket, key; /* of the request; for a copy, resource is the source. Older sidecars omit both */
+	struct doorward_text bucket, key; /* of the request; for a copy, resource is the source */
 	int posix_approved; /* access files with uid and gid only if this is set */
-	struct doorward_text copy_source; /* percent-encoded, with its version; empty from older sidecars */
+	struct doorward_text copy_source; /* percent-encoded, with its version */
 };
 
 struct doorward;

@@ -24,8 +24,7 @@ type Config struct {
 	// Dir is where certificate, key and authorities are kept ([pki.FilesIn]).
 	Dir string
 
-	// Role is what the member is to be. A token for another is refused, and stays good;
-	// nodes of older builds use it up all the same.
+	// Role is what the member is to be. A token for another is refused, and stays good.
 	Role pki.Role
 
 	// Name is what the member would like to be called, unless the token says so;

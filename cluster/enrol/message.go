@@ -16,7 +16,7 @@ import (
 type question struct {
 	Token   string   `json:"token,omitempty"`  // id
 	Secret  []byte   `json:"secret,omitempty"` // of the token
-	Role    pki.Role `json:"role,omitempty"`   // that the host wants; empty, as older builds have it: the token's
+	Role    pki.Role `json:"role,omitempty"`   // that the host wants; empty: the token's
 	Member  string   `json:"member,omitempty"` // id of the enrolment whose certificate has expired
 	Name    string   `json:"name,omitempty"`   // what the host would like to be called
 	Hosts   []string `json:"hosts,omitempty"`  // see pki.Identity

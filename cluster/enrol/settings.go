@@ -18,7 +18,7 @@ func ListSettings(ctx context.Context, cfg Config) ([]sitewide.Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	failures := errors.New("no node reported the settings; nodes of an earlier release cannot")
+	failures := errors.New("no node reported the settings")
 	for _, address := range cfg.Addresses() {
 		a, err := cfg.askAt(ctx, client, address, question{ListsSettings: true})
 		if err == nil {

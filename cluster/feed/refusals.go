@@ -19,7 +19,7 @@ type Refusal struct {
 }
 
 // Refusals holds the newest requests that followers denied, and the names of the followers that did not respond
-// because they run an older build or are unreachable.
+// because they are unreachable.
 type Refusals struct {
 	Requests []Refusal
 	Silent   []string

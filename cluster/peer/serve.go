@@ -102,7 +102,7 @@ func (s *service) Meet(_ struct{}, reply *Card) error {
 // ErrorReply is the answer to Change.
 type ErrorReply struct {
 	Kind, Detail string
-	Reason       iam.Reason // empty from released nodes
+	Reason       iam.Reason
 }
 
 // NotAMember is the error for a change to the node with this ID, which is not a member.

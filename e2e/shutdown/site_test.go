@@ -31,18 +31,20 @@ type site struct {
 	dir           string
 	api, peer, s3 string
 	admin         client.Credentials
+	program       string // for commands and new services
 }
 
 // service is one process of a site.
 type service struct {
 	*site
+	binary    string
 	env, args []string
 	readyURL  string
 	running   *process.Process
 }
 
 func newSite(t *testing.T) *site {
-	s := &site{T: t}
+	s := &site{T: t, program: doorward}
 	s.api = s.reserveAddress()
 	s.peer = s.reserveAddress()
 	s.s3 = s.reserveAddress()
@@ -76,7 +78,7 @@ func (s *site) newClient() *client.Client {
 
 // run decodes the JSON output of a command.
 func (s *site) run(result any, args ...string) {
-	command := exec.CommandContext(s.Context(), doorward, append(args, "--output", "json")...)
+	command := exec.CommandContext(s.Context(), s.program, append(args, "--output", "json")...)
 	command.Env = []string{"HOME=" + s.dir, "DOORWARD_ENDPOINT=http://" + s.api,
 		"AWS_ACCESS_KEY_ID=" + s.admin.AccessKeyID, "AWS_SECRET_ACCESS_KEY=" + s.admin.SecretAccessKey}
 	var messages strings.Builder
@@ -124,7 +126,7 @@ func (s *site) startStandalone() *service {
 }
 
 func (s *site) startService(healthAddress string, env []string, args ...string) *service {
-	v := &service{site: s, env: env, args: args, readyURL: "http://" + healthAddress + "/readyz"}
+	v := &service{site: s, binary: s.program, env: env, args: args, readyURL: "http://" + healthAddress + "/readyz"}
 	s.Cleanup(func() {
 		if err := v.running.Stop(); err != nil {
 			s.Errorf("%s: %v", args[0], err)
@@ -139,7 +141,7 @@ func (s *site) startService(healthAddress string, env []string, args ...string) 
 
 func (v *service) start() {
 	var err error
-	v.running, err = process.Start(context.Background(), v.path("doorward-"+v.args[0]+".log"), v.env, doorward, v.args...)
+	v.running, err = process.Start(context.Background(), v.path("doorward-"+v.args[0]+".log"), v.env, v.binary, v.args...)
 	v.must(err)
 	v.must(v.running.Until(v.Context(), v.checkReady))
 }

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/versity/versitygw/backend/posix"
 	"github.com/versity/versitygw/s3response"
@@ -36,10 +35,6 @@ func (b *Backend) ListObjects(ctx context.Context, in *s3.ListObjectsInput) (s3r
 }
 
 func (b *Backend) ListObjectsV2(ctx context.Context, in *s3.ListObjectsV2Input) (s3response.ListObjectsV2Result, error) {
-	if token := aws.ToString(in.ContinuationToken); token != "" && !listing.IsToken(token) { // earlier releases returned the last key
-		in.StartAfter = new(max(token, aws.ToString(in.StartAfter)))
-		in.ContinuationToken = nil
-	}
 	return b.newWalk(*in.Bucket).ListObjectsV2(ctx, in)
 }
 

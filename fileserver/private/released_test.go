@@ -91,18 +91,3 @@ func TestARuleProtectsTheVersionsOfARelease(t *testing.T) {
 	s.remove("dump", after)
 	s.wantHistory("", nil)
 }
-
-func TestTheTokenOfAReleaseContinuesAListing(t *testing.T) {
-	s := startWithBucket(t, newLayout(t, withoutXattrs))
-	keys := []string{"AAAA", "data", "dir/a", "z"} // the first two are valid Base64
-	for _, key := range keys {
-		s.put(key, "x", "")
-	}
-	for i, token := range keys {
-		page, err := s.ListObjectsV2(s.ctx, &s3.ListObjectsV2Input{Bucket: s.bucket, ContinuationToken: &token})
-		must(t, err)
-		if want := len(keys) - i - 1; len(page.Contents) != want {
-			t.Errorf("%d keys follow %s, want %d", len(page.Contents), token, want)
-		}
-	}
-}

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
-	"hash/crc32"
 	"os"
 	"sync"
 
@@ -19,15 +18,11 @@ const lockFile = "lock"
 // locks serializes the changes of an object among all servers of a directory. Each lock is one byte of a file. These are
 // fcntl locks, because some cluster file systems apply flock only on one host.
 //
-// Each name has a byte of its own, so a request that is stuck on a mount holds no lock that another object needs. Earlier releases
-// divide all names among the first bytes of the file. A shared lock on that byte excludes them, but no server of this release.
+// Each name has a byte of its own, so a request that is stuck on a mount holds no lock that another object needs.
 type locks struct {
 	mu    sync.Mutex
 	names map[int64]*nameLock // by byte, while it is held or awaited
 }
-
-// earlierBytes is the number of bytes that earlier releases lock.
-const earlierBytes = 1024
 
 type nameLock struct {
 	sync.Mutex
@@ -66,9 +61,6 @@ func (r *request) withLock(name string, f func() error) error {
 	}
 	defer file.Close()
 	if err := file.lockByte(own, unix.F_WRLCK); err != nil {
-		return err
-	}
-	if err := file.lockByte(int64(crc32.ChecksumIEEE([]byte(name))%earlierBytes), unix.F_RDLCK); err != nil {
 		return err
 	}
 	return f()

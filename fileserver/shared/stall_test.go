@@ -4,7 +4,6 @@ package shared
 
 import (
 	"fmt"
-	"hash/crc32"
 	"os"
 	"strings"
 	"sync"
@@ -90,15 +89,10 @@ func TestAHungMountDeepInABucketIsReportedAndAffectsNoOtherBucket(t *testing.T) 
 	s.awaitFinding(fileserver.FileAccessStalled, "")
 }
 
-func TestALockExcludesOnlyItsNameAndEarlierReleases(t *testing.T) {
+func TestALockExcludesOnlyItsName(t *testing.T) {
 	s := startSite(t, t.TempDir(), openWithoutRoot)
 	own := s.server.defaultState.current.Load()
 	other := openWithoutRoot(t, s.server.Config).defaultState.current.Load()
-	byteOf := func(name string) int64 { return int64(crc32.ChecksumIEEE([]byte(name)) % 1024) }
-	stuck := "scans/0"
-	for n := 0; byteOf(stuck) != byteOf("bucket/a"); n++ {
-		stuck = fmt.Sprint("scans/", n)
-	}
 	file, err := other.openLockFile()
 	must(t, err)
 	defer file.Close()
@@ -107,10 +101,10 @@ func TestALockExcludesOnlyItsNameAndEarlierReleases(t *testing.T) {
 		must(t, setLock(file.File, unix.F_OFD_GETLK, &lock))
 		return lock.Type != unix.F_UNLCK
 	}
-	must(t, (&request{state: own}).withLock(stuck, func() error {
+	must(t, (&request{state: own}).withLock("scans/stuck", func() error {
 		must(t, (&request{state: other}).withLock("bucket/a", func() error { return nil }))
 		must(t, s.Put("a", "x"))
-		if !isLocked(byteOf(stuck), 1) || !isLocked(1<<62, 0) {
+		if !isLocked(1<<62, 0) {
 			t.Error("another server could change the object")
 		}
 		return nil

@@ -53,7 +53,6 @@ const (
 )
 
 // Owner implements [Objects]. It queries a CORS preflight, for which a sidecar names the owner and records no denial.
-// The owner is empty if the sidecar is too old for accounts.
 func (b *Bucket) Owner(ctx context.Context) (iam.AccountID, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

@@ -9,5 +9,5 @@
 // status object as a gap (status.go). The bucket also records which reads each process logged, and which days were deleted (coverage.go).
 //
 // The log is on while its bucket belongs to an account that is dedicated to it, which a gateway looks up in its sidecar. The store
-// authorizes searches (route.go). Neither needs a new record or message, so the log works with released sidecars.
+// authorizes searches (route.go).
 package accesslog

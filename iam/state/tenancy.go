@@ -19,8 +19,7 @@ func HasTenants(v *View) bool {
 	return false
 }
 
-// NoCutoff is the cutoff that nodes send once a recovery is finished. Sidecars ignore a cutoff of zero, which older nodes send,
-// and older sidecars close no bucket for a time this far in the future.
+// NoCutoff is the cutoff that nodes send once a recovery is finished. Sidecars ignore a cutoff of zero.
 const NoCutoff iam.Time = 253402300799000 // the end of the year 9999
 
 // ClosesBuckets reports whether gateways deny access to buckets that have no record and were created at or after cutoff.

@@ -36,7 +36,7 @@ type History struct {
 	Began     iam.Time // the epoch, see iam.Store
 	Continues bool     // the follower goes on from where it is; else a snapshot comes
 	// Forked is the time of the oldest state from which the store was restored or recovered. Buckets created since then may have
-	// lost their records. It is zero if there was none, and from older nodes.
+	// lost their records. It is zero if there was none.
 	Forked iam.Time
 }
 
@@ -93,7 +93,7 @@ type Pong struct {
 	Time  iam.Time // by the clock of the node, so that the follower knows how far its own is off
 }
 
-// Members replaces the addresses of [Hello] when nodes have joined, moved or left. Followers of older builds skip it.
+// Members replaces the addresses of [Hello] when nodes have joined, moved or left.
 type Members struct{ Nodes []string }
 
 // SigningKeys brings signing keys before they are needed.

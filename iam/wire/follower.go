@@ -36,11 +36,10 @@ type Progress struct {
 type Trust struct{ Authorities []string } // fingerprints, sorted
 
 // AskRefusals is a question of the node: which requests has the follower refused lately?
-// Followers of older builds pass it over.
 type AskRefusals struct {
 	Nonce uint64
 	Most  uint32 // requests in the answer
-	// Account is whose refusals are asked for; empty: the store's first. Followers of older builds answer with all.
+	// Account is whose refusals are asked for; empty: the store's first.
 	Account iam.AccountID `since:"10"`
 }
 
@@ -48,7 +47,7 @@ type AskRefusals struct {
 type Refusals struct {
 	Nonce    uint64
 	Requests []iam.RefusedRequest
-	Since    iam.Time `since:"10"` // none of the account's own that was refused later is missing; zero: not known, as of older builds
+	Since    iam.Time `since:"10"` // none of the account's own that was refused later is missing; zero: not known
 }
 
 // ActionsUsed tells of at most MaxUses uses of actions: after Subscribe, and then once an hour. A

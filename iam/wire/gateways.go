@@ -19,7 +19,7 @@ type GatewayResults struct {
 type GatewayResult struct {
 	Gateway    string // its address
 	Body       string // empty if the gateway did not respond
-	IsOutdated bool   // the gateway is of a release that runs no tasks
+	IsOutdated bool   // never set; it is a field of the released frame
 }
 
 func (AskGateways) frame()    {}

@@ -74,7 +74,7 @@ var (
 		Code: "vote_setting_ignored", Component: Cluster, Severity: Warning, QuotesError: true,
 		Title:   "A node votes although it is set not to",
 		Summary: "A failure of that node or its site counts against the quorum.",
-		Remedy:  "Upgrade all nodes, and run at least three that are allowed to vote.",
+		Remedy:  "Run at least three nodes that are allowed to vote.",
 		Command: "doorward cluster status",
 	})
 	AddressReused = declare(Condition{
@@ -134,7 +134,7 @@ var (
 		Code: "backup_unconfirmed", Component: Cluster, Severity: Warning,
 		Title:   "The last backup may be incomplete",
 		Summary: "A restore from it may fail.",
-		Remedy:  "Upgrade all nodes and the command that makes backups, and take another backup.",
+		Remedy:  "Take another backup.",
 		Command: "doorward backup save doorward.backup",
 	})
 )

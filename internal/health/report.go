@@ -6,7 +6,7 @@ import (
 )
 
 // Gateways and sidecars report their findings in text fields, which every release forwards and displays. A field has one line
-// "CODE: CAUSE" for each finding. Earlier releases send one text without a code.
+// "CODE: CAUSE" for each finding.
 
 // Encode returns a report of at most limit bytes. It shortens the longest causes, so that no finding displaces another.
 func Encode(findings []Finding, limit int) string {

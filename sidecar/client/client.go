@@ -158,8 +158,7 @@ func (c *Client) Verify(ctx context.Context, q *protocol.Verify) ([]protocol.Ans
 	return answers, nil
 }
 
-// Listing asks which buckets of a list its caller may see. A sidecar that does not know the
-// question refuses it, with a [protocol.Refusal] for ReasonUnknownType.
+// Listing asks which buckets of a list its caller may see.
 func (c *Client) Listing(ctx context.Context, q *protocol.Listing) (protocol.ListingAnswer, error) {
 	var answer protocol.ListingAnswer
 	err := c.do(ctx, protocol.TypeListing, 1, 1, q.Append, func(k *call) error {
@@ -175,8 +174,7 @@ func (c *Client) Listing(ctx context.Context, q *protocol.Listing) (protocol.Lis
 	return answer, nil
 }
 
-// Traffic tells of requests that have ended, at most [protocol.MaxItems] items. A sidecar that does not know it
-// refuses it, with a [protocol.Refusal] for ReasonUnknownType.
+// Traffic tells of requests that have ended, at most [protocol.MaxItems] items.
 func (c *Client) Traffic(ctx context.Context, items []protocol.Traffic) error {
 	return c.do(ctx, protocol.TypeTraffic, len(items), 0, func(b []byte) (_ []byte, err error) {
 		for i := range items {
@@ -188,8 +186,7 @@ func (c *Client) Traffic(ctx context.Context, items []protocol.Traffic) error {
 	}, func(*call) error { return nil })
 }
 
-// Stored tells how much buckets store, at most [protocol.MaxItems], and returns which count for a quota. A sidecar
-// that does not know it refuses it, with a [protocol.Refusal] for ReasonUnknownType.
+// Stored tells how much buckets store, at most [protocol.MaxItems], and returns which count for a quota.
 func (c *Client) Stored(ctx context.Context, items []protocol.Stored) ([]protocol.StoredAnswer, error) {
 	answers := make([]protocol.StoredAnswer, len(items))
 	err := c.do(ctx, protocol.TypeStored, len(items), len(items), func(b []byte) (_ []byte, err error) {
@@ -210,8 +207,7 @@ func (c *Client) Stored(ctx context.Context, items []protocol.Stored) ([]protoco
 	return answers, err
 }
 
-// Turn asks when a request may go on. A sidecar that does not know it refuses it, with a [protocol.Refusal] for
-// ReasonUnknownType.
+// Turn asks when a request may go on.
 func (c *Client) Turn(ctx context.Context, q *protocol.Turn) (answer protocol.TurnAnswer, err error) {
 	err = c.do(ctx, protocol.TypeTurn, 1, 1, q.Append, func(k *call) error {
 		_, err := k.items.NextTurnAnswer(&answer)

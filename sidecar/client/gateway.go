@@ -6,7 +6,7 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// ReportGateway sends a gateway's status. An older sidecar returns a [protocol.Refusal] with ReasonUnknownType.
+// ReportGateway sends a gateway's status.
 func (c *Client) ReportGateway(ctx context.Context, s *protocol.GatewayStatus) error {
 	return c.do(ctx, protocol.TypeGatewayStatus, 1, 0, s.Append, func(*call) error { return nil })
 }

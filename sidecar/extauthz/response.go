@@ -36,7 +36,7 @@ func served(target string, o *protocol.Object) string {
 	path, _, _ := strings.Cut(target, "?")
 	path, err := url.PathUnescape(path)
 	switch {
-	case o == nil || err != nil: // a sidecar of the first release names no object
+	case o == nil || err != nil:
 		return ""
 	case o.Bucket != "" && path == "/"+o.Key:
 		return "/" + o.Bucket + target

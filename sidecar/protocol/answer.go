@@ -53,12 +53,12 @@ type Answer struct {
 	// has it in an element of that name, which clients follow. It is in brief answers too.
 	Region string
 	// Object has the bucket and key of a check. For a copy, they are its target, while Resource is its source. It is nil in
-	// brief answers and from older sidecars. A check with Forwards always gets it, with all that a proxy needs.
+	// brief answers. A check with Forwards always gets it, with all that a proxy needs.
 	Object *Object
 	// Limited says that the request counts against limits, for which it has to wait if the check has TakesTurns.
 	Limited bool
 	// IndexNotReached and RequestExpired are reasons of a denial: the check's MinIndex did not arrive in time, or a presigned URL
-	// has expired. Older sidecars set neither.
+	// has expired.
 	IndexNotReached, RequestExpired bool
 }
 
@@ -67,21 +67,21 @@ type Object struct {
 	Bucket, Key string // empty for the service, and for a bucket
 	CopySource  string // x-amz-copy-source in the form that all S3 servers read alike
 	// Account and SourceAccount own the bucket and that of the copy's source. They are empty if
-	// there is no such bucket, and from older sidecars.
+	// there is no such bucket.
 	Account, SourceAccount string
 	// Witness proves to the store's API that the S3 server's proxy passes the request on, and not
 	// its client: it goes there as X-Doorward-Witness. It is empty unless Check.Witness asks for it.
 	Witness string
 	// KeyExpires is the expiration of a service account's key, such as that of a link, in milliseconds
-	// since 1970. It is zero for other keys, and from older sidecars.
+	// since 1970. It is zero for other keys.
 	KeyExpires uint64
 	// Parent is the ARN of the role of a role session, or of the user who created a federated session. It is
-	// empty for other callers, and from older sidecars.
+	// empty for other callers.
 	Parent string
 	// Cutoff and SourceCutoff, in milliseconds since 1970, are set for a bucket and a copy's source bucket that may have lost its
 	// record in a restore. A proxy must deny the request if that bucket was created at or after the time.
 	Cutoff, SourceCutoff uint64
-	// Provenance describes the caller's credential. It is empty for an anonymous caller, an unknown key, and from older sidecars.
+	// Provenance describes the caller's credential. It is empty for an anonymous caller and an unknown key.
 	Provenance Provenance
 	// HasBackends reports that the S3 servers of the store have names. Backend is then the bucket's server, or empty for a bucket
 	// without a record. A Frozen bucket accepts no writes.

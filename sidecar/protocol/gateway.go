@@ -3,7 +3,7 @@ package protocol
 import "github.com/doorward/doorward/iam"
 
 // GatewayStatus is a gateway's periodic report on itself and its S3 server, which the sidecar forwards to the store. Age
-// is not sent. The response has no items. Older sidecars reject the message with ReasonUnknownType.
+// is not sent. The response has no items.
 type GatewayStatus iam.GatewayStatus
 
 // Append appends s as one item.

@@ -2,9 +2,7 @@ package protocol
 
 import "fmt"
 
-// Listing queries which of up to [MaxNames] buckets the caller is allowed to see, in one round trip. Older
-// sidecars reject it with ReasonUnknownType; fall back to Verify messages, each for a batch
-// of buckets.
+// Listing queries which of up to [MaxNames] buckets the caller is allowed to see, in one round trip.
 //
 // A bucket is visible unless the first context is denied, or all the others are. A decision that needs
 // more data than the listing provides is not a denial, because some requests would be allowed.
@@ -69,7 +67,7 @@ type ListingAnswer struct {
 	Message string
 	Seen    []bool // one entry per name, in the same order
 	// Unrecorded has one entry per name if Cutoff is not zero. It marks the visible buckets to which Cutoff applies; see
-	// [Object.Cutoff]. Older sidecars send neither.
+	// [Object.Cutoff].
 	Unrecorded []bool
 	Cutoff     uint64
 }

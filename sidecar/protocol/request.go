@@ -55,27 +55,26 @@ type Check struct {
 	// Witness asks for Object.Witness. It needs Forwards, and no Each.
 	Witness bool
 	// QueryFiltered says that the caller is a proxy that sends on no query parameter but those of
-	// the S3 API. An object is read then in spite of others. Older sidecars refuse them.
+	// the S3 API. An object is read then in spite of others.
 	QueryFiltered bool
 	// Counts says that this is a client's request, and no further question about one. It counts
-	// against the limits of its caller and its bucket once it is decided. Older sidecars have none.
+	// against the limits of its caller and its bucket once it is decided.
 	Counts bool
 	// BodyUnseen says that the caller is a proxy, which sends on a body at which it does not look. What can have the
 	// S3 server write into buckets that the body names then needs the right to write everywhere. The
 	// request also has to be allowed without header fields that stand in its query: not every S3 server looks there.
-	// If the answer is Need, administrators find it among the refused ones, since a proxy knows no more. Older sidecars do not know it.
+	// If the answer is Need, administrators find it among the refused ones, since a proxy knows no more.
 	BodyUnseen bool
-	// TakesTurns says that the caller has clients wait for their [Turn], if the answer is Limited. Older sidecars refuse
-	// requests beyond a limit.
+	// TakesTurns says that the caller has clients wait for their [Turn], if the answer is Limited.
 	TakesTurns bool
 	// FiltersBuckets says that the caller removes from ListBuckets every bucket that a [Listing] does not show.
-	// ListBuckets is then also allowed by s3:ListAllMyBuckets on a single bucket. Older sidecars deny that.
+	// ListBuckets is then also allowed by s3:ListAllMyBuckets on a single bucket.
 	FiltersBuckets bool
 	// Routes means that the caller sends the request to the S3 server that Object.Backend names. It needs Forwards. Otherwise only
 	// the buckets of the sidecar's own server are allowed.
 	Routes bool
 	// ScreensACLs means that the caller lets no ACL grant access. The ACL of an object then needs only s3:GetObject or s3:PutObject,
-	// unless a Deny applies to the ACL action. It needs Forwards. Older sidecars ignore it.
+	// unless a Deny applies to the ACL action. It needs Forwards.
 	ScreensACLs bool
 	// What the S3 server knows and the store may not. Empty fields say nothing.
 	BucketAccount string // account that owns the bucket
@@ -86,7 +85,7 @@ type Check struct {
 	// The bucket that the target names may be here as well and then counts so.
 	Buckets []Bucket
 	// Running is the credential, with its Account and AccessKey, of a request that was allowed at MinIndex. If that credential was
-	// revoked since, the check is denied with InvalidAccessKeyId. Older sidecars ignore it.
+	// revoked since, the check is denied with InvalidAccessKeyId.
 	Running Provenance
 }
 

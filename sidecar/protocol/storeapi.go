@@ -1,7 +1,7 @@
 package protocol
 
 // StoreAPI is the response to a frame of TypeStoreAPI, which has one item of the same form with an
-// empty address. Sidecars that do not support the type reject it with ReasonUnknownType.
+// empty address.
 type StoreAPI struct {
 	// Address is the HOST:PORT of the API of the node that the sidecar follows. It is empty if the
 	// sidecar follows no node, or if the node does not report an address.

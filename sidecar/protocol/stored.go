@@ -2,8 +2,7 @@ package protocol
 
 // Stored is a gateway's report on a bucket: that it exists, its measured size, that it was deleted, or that data
 // is about to be added to it. Without a bucket name, it queries whether any bucket must be measured; with Measured
-// also set, it reports that the server has listed its buckets and that a report on each follows. Older
-// sidecars reject the message with ReasonUnknownType.
+// also set, it reports that the server has listed its buckets and that a report on each follows.
 type Stored struct {
 	Bucket   string
 	Measured bool
@@ -67,13 +66,13 @@ type StoredAnswer struct {
 	Measure bool   // the bucket counts against a quota
 	New     bool   // it counts against a quota and has not been measured yet
 	Full    bool   // the addition would exceed a quota and was not counted
-	Shown   bool   // it has no quota and is measured for display only; never set by older sidecars
+	Shown   bool   // it has no quota and is measured for display only
 	Percent uint16 // the highest utilization among its quotas
 	// Elsewhere means that the report was ignored, because the bucket's record names another S3 server. Unrecorded means that the
 	// bucket is not served, because the servers have names and it has no record.
 	Elsewhere, Unrecorded bool
 	// OfOperator means that a bucket without a quota belongs to the operator's account. It is set only if the store can list
-	// a bucket without its size, so never by older sidecars.
+	// a bucket without its size.
 	OfOperator bool
 }
 

@@ -5,7 +5,6 @@ const MaxTaskResult = 960 << 10
 
 // Task is the item of a request and of a response of TypeTask, with which a gateway works for the store. A request without an ID waits
 // for the next task; the response has no ID if none arrived within two seconds. A request with an ID delivers the result of that task.
-// Older sidecars reject the type with ReasonUnknownType.
 type Task struct {
 	Gateway string // the address at which the gateway serves S3 clients
 	ID      uint64

@@ -1,8 +1,7 @@
 package protocol
 
 // Traffic is a gateway's report of finished requests with the same access key, bucket and action.
-// The response to a traffic frame has no items. Older sidecars reject the message with
-// ReasonUnknownType.
+// The response to a traffic frame has no items.
 type Traffic struct {
 	AccessKey string // empty if anonymous
 	Bucket    string // empty if the requests name no bucket
@@ -12,7 +11,7 @@ type Traffic struct {
 	Failed    uint32 // how many of Requests failed
 	Received  uint64 // body bytes received from clients
 	Sent      uint64 // body bytes sent to clients
-	// Account is the billed account: the bucket's owner at decision time. Older gateways leave it empty, which means the current owner.
+	// Account is the billed account: the bucket's owner at decision time. Empty means the current owner.
 	Account string
 	Flowed  uint64 // bytes of Sent already charged to bandwidth limits
 }

@@ -1,7 +1,7 @@
 package protocol
 
 // Turn queries when a request, or part of a body, may proceed without exceeding its payers' rate limits. The sender
-// delays the client for that long. Older sidecars reject the message with ReasonUnknownType.
+// delays the client for that long.
 //
 // A request queues at one limit at a time, so a request that waits on its user's limit takes nothing from the
 // account's limit meanwhile. The response gives the wait and the limit at which the next query resumes.

@@ -139,7 +139,7 @@ func TestReportsOfAnIndexKeepWhatWasSaidOfTheRate(t *testing.T) {
 		go f.Follow(t.Context(), wire.Position{Index: 4}, discard)
 		n := <-f.nodes
 		hear[wire.Subscribe](n)
-		n.say(wire.Hello{}) // of a build that does not say whether it continues
+		n.say(wire.History{Continues: true}, wire.Hello{})
 		hear[wire.Progress](n)
 		time.Sleep(reportEvery - time.Second)
 		n.say(wire.Pong{})                                                                // or its silence ends the connection

@@ -59,7 +59,7 @@ type Replica struct {
 	placed atomic.Bool
 
 	// What follows is the follower's own.
-	told     bool // the source has sent History: it is not of an older build
+	told     bool // the source has sent History, which [Source] does not require
 	began    iam.Time
 	forked   iam.Time
 	epoch    uint64
@@ -334,7 +334,7 @@ func (r *Replica) history(f wire.History) error {
 	}
 	r.told, r.began, r.forked = true, f.Began, f.Forked
 	if v != nil && f.Epoch == v.Store().Epoch {
-		r.forked = cmp.Or(f.Forked, v.Forked) // older nodes send none, and neither does one that has just joined
+		r.forked = cmp.Or(f.Forked, v.Forked) // a node that has just joined sends none
 		if r.forked != v.Forked {
 			next := *v
 			next.Forked = r.forked

@@ -2,14 +2,12 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
-	"github.com/doorward/doorward/iam"
 )
 
 // undetermined is the decision that meets neither value of --expect.
@@ -56,10 +54,6 @@ func (a *app) applyStored(ctx context.Context, c *client.Client, q v1.Question, 
 	for i := range answers {
 		q.Action, q.Resource = answers[i].Action, answers[i].Resource
 		x, _, err := client.Do(ctx, c, v1.Explain, q)
-		if errors.Is(err, &client.Error{Code: iam.InvalidInput}) { // the simulator has accepted the input, so the node lacks a field
-			a.say("Warning: the decisions ignore the stored bucket policy and tags, because the store cannot combine them with these flags. Upgrade the nodes.")
-			return nil
-		}
 		if err != nil {
 			return err
 		}

@@ -61,7 +61,7 @@ func (a *Archive) CollectHost(ctx context.Context, o Options) {
 	}
 }
 
-var errNoSocket = errors.New("no debug socket was found for this process: it may be an older version, have exited, or run in a container, where you can run this command")
+var errNoSocket = errors.New("no debug socket was found for this process: it may have exited, or run in a container, where you can run this command")
 
 // nameFolders returns a distinct folder for each socket. The containers of a pod can have the same process ID.
 func nameFolders(sockets []debugsocket.Socket) (names []string) {

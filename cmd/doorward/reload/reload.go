@@ -22,7 +22,7 @@ import (
 
 const (
 	pollInterval = 100 * time.Millisecond
-	// maxSilence is how long a process can be without a debug socket that responds. Releases up to c7902439 have none.
+	// maxSilence is how long a process can be without a debug socket that responds.
 	maxSilence = time.Minute
 )
 

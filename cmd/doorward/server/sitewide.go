@@ -31,7 +31,7 @@ func compareSettings(ctx context.Context, certificateDir string, nodes []string,
 		lines = append(lines, f.Cause)
 	}
 	for _, host := range unknown {
-		lines = append(lines, host+" runs an earlier release, which does not report its settings")
+		lines = append(lines, host+" has not reported its settings")
 	}
 	return lines, nil
 }

@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"net/http"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -35,16 +34,7 @@ func parseToken(text string) (token, error) {
 	return token{after, strings.Fields(marks)}, nil
 }
 
-var markPattern = regexp.MustCompile(`^[A-Z2-7]{8}[0-9a-z]+$`)
-
-// IsToken reports whether text is a continuation token of this package, and not a key.
-func IsToken(text string) bool {
-	t, err := parseToken(text)
-	return err == nil && len(t.marks) > 0 && markPattern.MatchString(t.marks[0])
-}
-
-// String is encoded, because XML cannot represent every key. No key has a zero byte, so a release that takes the whole
-// token for a key continues at the same place.
+// String is encoded, because XML cannot represent every key.
 func (t token) String() string {
 	return base64.RawURLEncoding.EncodeToString([]byte(t.after + "\x00" + strings.Join(t.marks, " ")))
 }

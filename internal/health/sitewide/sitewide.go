@@ -47,7 +47,7 @@ const Group = "backend_name"
 // Report has the site-wide settings of one node or gateway.
 type Report struct {
 	Host string `json:"host"`
-	// Values is a URL query without secrets. Earlier releases report none.
+	// Values is a URL query without secrets. It is empty if the host has reported none.
 	Values string `json:"values"`
 }
 
