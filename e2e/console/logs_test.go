@@ -157,16 +157,4 @@ func TestEachCallerSeesItsOwnPartOfTheLogs(t *testing.T) {
 		b.wantLog("#/changes?show=unchanged&search=staff", []string{"listed group policies of group staff"}, own)
 		b.wantLog("#/changes?show=unchanged&search=intruders", nil, denied)
 	})
-	b.part("former addresses", func(t *testing.T) {
-		for former, present := range map[string]string{
-			"#/activity": "#/s3-requests", "#/history?search=staff": "#/changes?search=staff", "#/audit?show=refusals": "#/changes?show=refusals",
-			"#/buckets/data/activity/ransom.txt": "#/buckets/data/requests/ransom.txt", "#/buckets/data/history": "#/buckets/data/changes",
-			"#/users/plain/activity": "#/users/plain/changes", "#/users/plain/history": "#/users/plain/changes",
-			"#/groups/staff/history": "#/groups/staff/changes",
-		} {
-			if entries, at := b.readLog(former), b.run(`return location.hash`); at != present || len(entries) == 0 {
-				t.Errorf("%s leads to %v with %d entries, want %s", former, at, len(entries), present)
-			}
-		}
-	})
 }

@@ -251,7 +251,7 @@ func restoreObjects(t *testing.T, s store) {
 	b := open(t, s.Endpoint)
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)
 	b.see("Needs attention")
-	b.visit("#/objects") // as the page was called before
+	b.visit("#/buckets")
 	b.press("Create a bucket")
 	b.fill("Name", "notes")
 	b.press("Create")
