@@ -11,7 +11,7 @@ ENTRYPOINT ["/doorward"]
 FROM programs AS standalone
 EXPOSE 8470 9000
 VOLUME /data
-HEALTHCHECK --interval=2s --timeout=60s CMD ["/doorward", "health", "--wait", "20s", "--endpoint", "http://127.0.0.1:8470"]
+HEALTHCHECK --interval=2s --timeout=60s CMD ["/doorward", "status", "--ready", "--wait", "20s", "--endpoint", "http://127.0.0.1:8470"]
 CMD ["standalone"]
 
 FROM programs

@@ -26,7 +26,7 @@ scp() {
 systemctl() {
 	command=$(sed -n "s,^ExecStart=/usr/bin/\(.*\) /etc,\1 $ROOT/etc,p" "$UNITS/$3.service")
 	$command >>"$ROOT/log" 2>&1 &
-	doorward health --endpoint https://$DOORWARD_LISTEN --ca-bundle "$TOP/ca/ca.crt" --wait 30s || { tail "$ROOT/log"; exit 1; }
+	doorward status --ready --endpoint https://$DOORWARD_LISTEN --ca-bundle "$TOP/ca/ca.crt" --wait 30s || { tail "$ROOT/log"; exit 1; }
 }
 doorward tls init --dir ca
 for host in 127.0.0.{2,3,4}; do

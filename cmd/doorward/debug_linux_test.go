@@ -98,7 +98,7 @@ func (s *plantedSite) start(health string, args ...string) {
 		_ = cmd.Wait()
 	})
 	s.pids = append(s.pids, fmt.Sprint(cmd.Process.Pid))
-	s.run("health", "--endpoint", "http://"+health, "--wait", "2m")
+	s.run("status", "--ready", "--endpoint", "http://"+health, "--wait", "2m")
 }
 
 // noteKeyFiles notes the keys that the processes have generated.

@@ -65,11 +65,11 @@ func (n *node) backUp(t *testing.T) (restore func()) {
 	dir := t.TempDir()
 	backup, passphrase := filepath.Join(dir, "store.age"), filepath.Join(dir, "passphrase")
 	must(t, os.WriteFile(passphrase, []byte("a-long-passphrase-1"), 0o600))
-	n.command(t, "cluster snapshot save %s --passphrase-file %s", backup, passphrase)
+	n.command(t, "backup save %s --passphrase-file %s", backup, passphrase)
 	return func() {
 		must(t, n.process.Stop())
 		must(t, os.Rename(n.data, n.data+".old"))
-		n.runOffline(t, "cluster", "snapshot", "restore", backup, "--passphrase-file", passphrase)
+		n.runOffline(t, "backup", "restore", backup, "--passphrase-file", passphrase)
 		n.start(t)
 	}
 }

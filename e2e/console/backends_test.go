@@ -30,7 +30,7 @@ func TestTheConsoleServesSeveralServersAndCopiesOnlyWithinOne(t *testing.T) {
 	}
 	t.Cleanup(func() { gateway.Stop() })
 	s.Gateway = "http://" + address[0]
-	s.doorward(t, "health", "--endpoint", "http://"+address[1], "--wait", "1m")
+	s.doorward(t, "status", "--ready", "--endpoint", "http://"+address[1], "--wait", "1m")
 	s.doorward(t, "backend", "add", "ceph")
 	for bucket, backend := range map[string]string{"photos": "ceph", "pictures": "ceph", "papers": "main"} {
 		s.doorward(t, "bucket", "assign", bucket, "000000000000", "--backend", backend)

@@ -74,7 +74,7 @@ func (s *strictSite) serve(name, flags, isReady string) *process.Process {
 func (s *strictSite) startNode() {
 	s.Helper()
 	flags := "--data node --init root.json --encryption-key-file encryption.key --peer-gossip off --s3-url $GATEWAY --listen " + s.api + " --peer-listen " + s.peer
-	s.node = s.serve("server", flags, "doorward health")
+	s.node = s.serve("server", flags, "doorward status --ready")
 }
 
 func startStrictSite(t *testing.T) *strictSite {

@@ -46,7 +46,7 @@ func BenchmarkSessionChurn(b *testing.B) {
 	node, err := process.Start(b.Context(), filepath.Join(dir, "node.log"), nil, doorward, append([]string{"server"}, settings...)...)
 	must(err)
 	defer node.Stop()
-	must(exec.CommandContext(b.Context(), doorward, "health", "--endpoint", endpoint, "--wait", "1m").Run())
+	must(exec.CommandContext(b.Context(), doorward, "status", "--ready", "--endpoint", endpoint, "--wait", "1m").Run())
 	metric := func(name string) float64 {
 		response, err := http.Get(endpoint + "/metrics")
 		must(err)

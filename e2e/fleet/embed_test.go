@@ -87,7 +87,7 @@ func TestAServerInGoHasItsAuthorizerInItsOwnProcess(t *testing.T) {
 	if got := put(); got != "AccessDenied" {
 		t.Errorf("put without a policy: %q", got)
 	}
-	if out := doorward("sidecars"); !strings.Contains(out, "my-s3") {
+	if out := doorward("status", "--sidecars"); !strings.Contains(out, "my-s3") {
 		t.Errorf("sidecars: %s", out)
 	}
 	doorward("user", "attach", "alice", "readwrite")

@@ -25,7 +25,7 @@ import (
 type shortage struct {
 	name       string
 	take, give func(t *testing.T, f *stage.Fleet, dir string, node int)
-	says       string // what `doorward health` then says of the node; empty: it need not notice
+	says       string // what `doorward status --ready` then says of the node; empty: it need not notice
 }
 
 // TestAFleetServesThoughItsLeaderRunsOut takes from the leader, one after the other, what a
@@ -66,14 +66,14 @@ func TestAFleetServesThoughItsLeaderRunsOut(t *testing.T) {
 				users = append(users, name)
 			}
 			if s.says != "" {
-				if _, err := f.Doorward(ctx, leader, "health"); err == nil || !strings.Contains(err.Error(), s.says) {
+				if _, err := f.Doorward(ctx, leader, "status", "--ready"); err == nil || !strings.Contains(err.Error(), s.says) {
 					t.Errorf("health of the node: %v, want %q", err, s.says)
 				}
 			}
 			s.give(t, f, dir, leader)
 			stop()
 			until(t, func() error { return has(ctx, f, leader, users) })
-			if _, err := f.Doorward(ctx, leader, "health", "--wait", "30s"); err != nil {
+			if _, err := f.Doorward(ctx, leader, "status", "--ready", "--wait", "30s"); err != nil {
 				t.Error(err)
 			}
 		})

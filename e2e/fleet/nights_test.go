@@ -243,7 +243,7 @@ func (n *nights) restoredBesideTheOthers(passphrase string) {
 		}
 		return nil
 	})
-	n.doorward(2, "cluster", "snapshot", "save", backup, "--passphrase-file", passphrase)
+	n.doorward(2, "backup", "save", backup, "--passphrase-file", passphrase)
 	if out := n.doorward(2, "cluster", "status"); !strings.Contains(out, "Last backup: 2") {
 		n.t.Errorf("the status does not tell of the backup:\n%s", out)
 	}
@@ -251,7 +251,7 @@ func (n *nights) restoredBesideTheOthers(passphrase string) {
 	lost := n.tenantWorks()
 	n.stop(2)
 	n.must(os.Rename(n.data(2), n.data(2)+".old"))
-	n.offline(2, "cluster", "snapshot", "restore", backup, "--passphrase-file", passphrase)
+	n.offline(2, "backup", "restore", backup, "--passphrase-file", passphrase)
 	n.start(2)
 	n.completeChecklist(2, lost, billed)
 	n.warns(0, "restored or recovered", "DoorwardTwoStores")

@@ -33,7 +33,7 @@ func TestAStoreThatRootRestoresIsTheServices(t *testing.T) {
 	if err := os.WriteFile(in("pass"), []byte("Correct-Horse-1 battery"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, args := range [][]string{{"user", "create", "alice"}, {"cluster", "snapshot", "save", in("store.age"), "--passphrase-file", in("pass")}} {
+	for _, args := range [][]string{{"user", "create", "alice"}, {"backup", "save", in("store.age"), "--passphrase-file", in("pass")}} {
 		if _, err := f.Doorward(ctx, 0, args...); err != nil {
 			t.Fatal(err)
 		}
@@ -50,7 +50,7 @@ func TestAStoreThatRootRestoresIsTheServices(t *testing.T) {
 		}
 	}
 	flags := []string{"--data", in("restored"), "--encryption-key-file", in("service.key"), "--listen", api, "--peer-listen", peer}
-	restore := append([]string{"cluster", "snapshot", "restore", in("store.age"), "--passphrase-file", in("pass")}, flags...)
+	restore := append([]string{"backup", "restore", in("store.age"), "--passphrase-file", in("pass")}, flags...)
 	if out, err := exec.CommandContext(ctx, in("doorward"), restore...).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -63,7 +63,7 @@ func TestAStoreThatRootRestoresIsTheServices(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = server.Process.Kill() }) // if the tenant fails
-	out, err := f.Doorward(ctx, 0, "health", "--endpoint", "http://"+api, "--wait", "20s")
+	out, err := f.Doorward(ctx, 0, "status", "--ready", "--endpoint", "http://"+api, "--wait", "20s")
 	if err == nil {
 		out, err = f.Doorward(ctx, 0, "user", "list", "--endpoint", "http://"+api)
 	}

@@ -30,7 +30,7 @@ var conditionalTabs = []string{"buckets/" + sharedBucket + "/requests", "buckets
 // commands are those that list or show records. REQUEST stands for the ID of an access request.
 var commands = []string{
 	"user list", "group list", "role list", "policy list", "bucket list", "account list", "access-key list --all", "service-account list --all",
-	"session list", "link list", "oidc list", "request list", "request show REQUEST", "cluster token list", "sidecars", "denied",
+	"session list", "link list", "oidc list", "request list", "request show REQUEST", "cluster token list", "status --sidecars", "denied",
 	"access " + sharedBucket, "access " + teamBucket, "access --user " + storageAdmin, "review", "policy unused",
 	"policy holders " + everybody, "policy versions " + everybody, "group show " + everybody, "bucket unowned", "backend list",
 	"usage", "usage --from 2020-01-01 --by account", "history", "history --about user/" + ordinaryUser, "audit tail", "export",

@@ -21,11 +21,11 @@ const (
 // commandsByTarget classifies every top-level command and every command of `cluster`. A longer name overrides a shorter one.
 var commandsByTarget = map[commandTarget][]string{
 	accountTarget: {
-		"user", "group", "role", "policy", "access-key", "service-account", "session", "oidc", "ldap", "scim", "home-folders", "explain", "simulate",
+		"user", "group", "role", "policy", "access-key", "service-account", "session", "oidc", "ldap", "scim", "home-folders", "explain",
 		"access", "denied", "refused", "request", "link", "review", "export", "import", "apply", "history", "undo", "activity", "usage",
 	},
 	storeTarget: {
-		"account", "backend", "bucket", "settings", "sidecars", "audit", "whoami", "status", "health", "debug", "sts", "activity enable",
+		"account", "backend", "bucket", "settings", "audit", "whoami", "status", "health", "debug", "sts", "activity enable",
 		"backup save", "cluster snapshot save", "cluster status", "cluster wait", "cluster token", "cluster promote",
 		"cluster transfer", "cluster remove", "cluster gossip", "cluster authority", "cluster lost-changes", "cluster finish-recovery",
 	},

@@ -21,7 +21,7 @@ func TestWhatIsEmptyIsNotMissing(t *testing.T) {
 		"user grant ann --bucket photos --access read --prefix=", "service-account create --policy=", "service-account create --bucket=", "service-account create --user=",
 		"sts assume-role --role=", "sts assume-role --policy=", "whoami --endpoint=", "whoami --profile=",
 		"user create ann --secret-key-file=", "creds --access-key= --secret-key-file secret", "session revoke --user ann --issued-before=",
-		"review --decided=", "account create physics --id=", "service-account create --access=", "simulate --user ann --action s3:GetObject --expect denied --resource=",
+		"review --decided=", "account create physics --id=", "service-account create --access=", "explain --user ann --action s3:GetObject --expect denied --resource=",
 		"oidc sign-in http://127.0.0.1 --client-id console --client-secret-file=",
 		"access-key create ''", "access-key list ''", "policy unused ''", "cluster remove ''", "cluster authority remove ''", "bucket assign photos ''",
 	} {

@@ -61,9 +61,5 @@ func listCommands(root *cobra.Command, all bool) string {
 	if !all {
 		return b.String() + "\n\n  `doorward help --all` also lists the commands for servers, LDAP, sessions and exports."
 	}
-	b.WriteString("\n\n  Former names, which still work")
-	for _, former := range formerCommands {
-		fmt.Fprintf(&b, "\n    %-16s is now %s", former.name, former.current)
-	}
 	return b.String()
 }

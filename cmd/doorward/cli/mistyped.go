@@ -16,9 +16,18 @@ var neverSuggested = []string{"rejoin", "recover", "takeover", "set-aside"}
 const newNodeHint = "To add a node, create a token with `doorward cluster token create --kind node`. On the new host, run `doorward setup --join ADDRESS`, " +
 	"or without the package `doorward join ADDRESS`: see docs/cluster.md."
 
+// replacedCommands has the hints for the commands of release 0.21 that are gone.
+var replacedCommands = map[string]string{
+	"sidecars": "Use `doorward status --sidecars`.",
+	"simulate": "Use `doorward explain`, and repeat --resource for each resource: explain does not split it at commas.",
+}
+
 // rejectCommand returns the error for a word that names no command of a group.
 func rejectCommand(group *cobra.Command, typed string) error {
 	err := fmt.Errorf("unknown command %q", group.CommandPath()+" "+typed)
+	if hint := replacedCommands[typed]; hint != "" && !group.HasParent() {
+		return withHint(err, "%s", hint)
+	}
 	if group.Name() == "cluster" && (typed == "join" || typed == "add") {
 		return withHint(err, "%s", newNodeHint)
 	}

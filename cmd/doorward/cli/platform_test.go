@@ -6,7 +6,7 @@ import (
 )
 
 func TestServerCommandsAreToldFromClientCommands(t *testing.T) {
-	want := map[string]bool{"login": false, "creds": false, "sidecars": false, "backup save": false, "cluster status": false, "config check": true}
+	want := map[string]bool{"login": false, "creds": false, "status": false, "backup save": false, "cluster status": false, "config check": true}
 	for _, name := range serverCommands {
 		want[name] = true
 	}

@@ -122,10 +122,6 @@ func writeReference(root *cobra.Command) string {
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n```\n%s\n%sExamples:\n%s\n```\n", cmd.CommandPath(), unwrap(longOf(cmd)), cmd.UseLine(),
 			withoutSettings(cmd.NonInheritedFlags().FlagUsages()), cmd.Example)
 	})
-	b.WriteString("\n## Former names\n\nThese names still work.\n\n| former name | current name |\n|---|---|\n")
-	for _, former := range formerCommands {
-		fmt.Fprintf(&b, "| `%s` | `%s` |\n", former.name, former.current)
-	}
 	return b.String()
 }
 

@@ -36,14 +36,16 @@ func (a *app) decideAll(ctx context.Context, c *client.Client, flags simulation,
 	return answers, a.applyStored(ctx, c, q, answers)
 }
 
-// decideOwn is decideAll for the signing credential and one resource.
+// decideOwn is decideAll for the signing credential.
 func (a *app) decideOwn(ctx context.Context, c *client.Client, wanted client.Simulation, conditions map[string][]string) (answers []client.Simulated, _ error) {
 	for _, action := range wanted.Actions {
-		x, err := a.requestExplanation(ctx, c, v1.Question{Action: action, Resource: wanted.Resources[0], Context: conditions})
-		if err != nil {
-			return nil, err
+		for _, resource := range wanted.Resources {
+			x, err := a.requestExplanation(ctx, c, v1.Question{Action: action, Resource: resource, Context: conditions})
+			if err != nil {
+				return nil, err
+			}
+			answers = append(answers, a.summarizeExplanation(&x))
 		}
-		answers = append(answers, a.summarizeExplanation(&x))
 	}
 	return answers, nil
 }

@@ -26,7 +26,7 @@ spec:
           containers:
             - name: backup
               image: doorward
-              args: [cluster, snapshot, save, "/backups/$(POD_NAME).age", --passphrase-file, /secrets/passphrase, --keep, "30"]
+              args: [backup, save, "/backups/$(POD_NAME).age", --passphrase-file, /secrets/passphrase, --keep, "30"]
               env:
                 - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
                 - {name: DOORWARD_ENDPOINT, value: "https://doorward:8470"}

@@ -27,7 +27,7 @@ spec:
           containers:
             - name: restore
               image: doorward
-              args: [cluster, snapshot, restore, /dev/stdin, --replace-store, --passphrase-file, /backup/passphrase]
+              args: [backup, restore, /dev/stdin, --replace-store, --passphrase-file, /backup/passphrase]
               stdin: true
               stdinOnce: true
               env:
@@ -77,7 +77,7 @@ spec:
           containers:
             - name: restore
               image: doorward
-              args: [cluster, snapshot, restore, /backups, --replace-store, --passphrase-file, /backup/passphrase]
+              args: [backup, restore, /backups, --replace-store, --passphrase-file, /backup/passphrase]
               env:
                 - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
                 - {name: DOORWARD_DATA, value: /data/store}

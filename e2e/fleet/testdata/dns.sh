@@ -28,7 +28,7 @@ export AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY DOORWARD_ENDPOINT=https://127.0.1
 # By itself the leader gives a vote after ten seconds.
 for i in 2 3; do timeout 30 sh -c "until doorward cluster promote --force store-$i:8471; do sleep 0.2; done" >promotions 2>&1; done
 doorward cluster wait --voters 3
-doorward health --endpoint http://127.0.0.1:8475 --wait 30s
+doorward status --ready --endpoint http://127.0.0.1:8475 --wait 30s
 # An anonymous request is decided: 403, not 503.
 decided() {
 	code=$(curl -s -o /dev/null -w '%{http_code}' -H 'X-Original-Method: GET' -H 'X-Original-URI: /bucket/key' -H 'X-Original-Scheme: https' -H 'X-Real-IP: 127.0.0.1' -H 'Host: s3.example.org' http://127.0.0.1:8475/auth/nginx)

@@ -30,8 +30,8 @@ AWS_ACCESS_KEY_ID=$(sed -n 's/.*"access_key_id": "\(.*\)".*/\1/p' root.json)
 AWS_SECRET_ACCESS_KEY=$(sed -n 's/.*"secret_access_key": "\(.*\)".*/\1/p' root.json)
 export AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY
 doorward cluster wait --voters 3
-doorward health --endpoint http://127.0.0.1:8475 --wait 30s
-doorward health --endpoint http://127.0.0.1:8476 --wait 30s
+doorward status --ready --endpoint http://127.0.0.1:8475 --wait 30s
+doorward status --ready --endpoint http://127.0.0.1:8476 --wait 30s
 
 prometheus --config.file="$1/deploy/prometheus/prometheus.yml" --storage.tsdb.path=data --web.listen-address=127.0.0.1:9090 >prometheus.log 2>&1 &
 # answer QUERY shows what Prometheus says, and fails if there is no value.

@@ -90,7 +90,7 @@ page 'mv /var/lib/doorward /var/lib/doorward.old' >restore.sh
 sed -i 's,^#store: .*,store: http://127.0.0.1:8470,' /etc/doorward/gateway.yaml
 sed -i 's,^#trusted_proxies: .*,trusted_proxies: [127.0.0.1],' /etc/doorward/server.yaml
 systemctl restart doorward
-doorward health --wait 30s
+doorward status --ready --wait 30s
 systemctl start doorward-gateway
 doorward account create physics >/dev/null
 doorward user create ada --secret-key Tenant-Secret-1 --policy readwrite --account physics --output json >ada.json
@@ -106,7 +106,7 @@ refused env AWS_ACCESS_KEY_ID=backup "AWS_SECRET_ACCESS_KEY=$(cat /etc/doorward/
 doorward user create later
 tenant cp /etc/os-release s3://experiments/a
 . ./restore.sh
-doorward health --wait 30s
+doorward status --ready --wait 30s
 doorward user show backup
 refused doorward user show later
 until_ s3 ls s3://photos
@@ -136,7 +136,7 @@ answered() { [ "$(wc -l <answers)" -gt $(($1 + 50)) ]; }
 until_ answered 0
 dpkg -i new.deb
 test "$(process doorward)" != "$store"
-doorward health --wait 60s
+doorward status --ready --wait 60s
 until_ answered "$(wc -l <answers)"
 touch stop
 wait $loading
@@ -154,7 +154,7 @@ grep 'doorward-sidecar.service goes on' said
 journalctl -u doorward-sidecar | grep 'users has "nosuchuser"'
 test "$(process doorward) $(process doorward-sidecar)" = "$store $sidecar"
 s3 ls s3://photos
-doorward health
+doorward status --ready
 cp before/* /etc/doorward
 
 # The data moves to another disk, copied in a way that gives it to root, and the sidecar gets a
@@ -167,7 +167,7 @@ refused systemctl start doorward
 journalctl -u doorward | grep 'runs as doorward. That user must own the whole data directory'
 chown -R doorward: /srv/disk/doorward
 systemctl restart doorward
-doorward health --wait 60s
+doorward status --ready --wait 60s
 install -d -o doorward /var/log/doorward
 echo 'decision_log: /var/log/doorward/decisions.log' >>/etc/doorward/sidecar.yaml
 systemctl reload doorward-sidecar

@@ -19,7 +19,7 @@ spec:
           containers:
             - name: backup
               {{- include "doorward.container" . | nindent 14 }}
-              args: [cluster, snapshot, save, "/backups/$(POD_NAME).age", --passphrase-file, /secrets/passphrase, --keep, {{ .Values.backup.keep | quote }}]
+              args: [backup, save, "/backups/$(POD_NAME).age", --passphrase-file, /secrets/passphrase, --keep, {{ .Values.backup.keep | quote }}]
               env:
                 - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
                 - {name: DOORWARD_ENDPOINT, value: "https://{{ $name }}:8470"}

@@ -33,11 +33,11 @@ spec:
               {{- if $i }}
               args: [cluster, set-aside]
               {{- else if eq $job "load-backup" }}
-              args: [cluster, snapshot, restore, /dev/stdin, --replace-store, --passphrase-file, /backup/passphrase]
+              args: [backup, restore, /dev/stdin, --replace-store, --passphrase-file, /backup/passphrase]
               stdin: true
               stdinOnce: true
               {{- else }}
-              args: [cluster, snapshot, restore, /backups, --replace-store, --passphrase-file, /backup/passphrase]
+              args: [backup, restore, /backups, --replace-store, --passphrase-file, /backup/passphrase]
               {{- end }}
               env:
                 - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
