@@ -203,7 +203,10 @@ func readPrivate(path string, forbidden fs.FileMode) (string, error) {
 }
 
 func parseRoot(text string) (*Root, error) {
-	plain, wrong := textfile.Decode([]byte(text))
+	plain, err := textfile.Decode([]byte(text))
+	if err != nil {
+		return nil, err
+	}
 	typed := strings.TrimSpace(string(plain))
 	switch key, err := hex.DecodeString(typed); {
 	case textfile.Quoted(typed):
@@ -212,7 +215,7 @@ func parseRoot(text string) (*Root, error) {
 		return nil, errors.New("it is in hexadecimal form, and base64 is needed: xxd -r -p FILE | base64")
 	}
 	key, err := base64.StdEncoding.DecodeString(typed)
-	if err != nil || wrong != nil {
+	if err != nil {
 		// The decoder's message would quote the text.
 		return nil, fmt.Errorf("not base64; %d random bytes as base64 text are needed", RootSize)
 	}

@@ -21,7 +21,7 @@ func decode(raw []byte) (text []byte, skipped, err error) {
 	text = bytes.ReplaceAll(text, []byte("\ufeff"), nil)
 	// The first of two joined files may lack its final newline.
 	text = bytes.ReplaceAll(text, []byte("----------BEGIN "), []byte("-----\n-----BEGIN "))
-	if bytes.Contains(raw, beginMarker) && (raw[0] >= 0xFE || raw[1] == 0) {
+	if bytes.Contains(raw, beginMarker) && raw[0] >= 0xFE {
 		return text, errors.New("it joins files in UTF-16 and UTF-8: save each as UTF-8, then join them"), nil
 	}
 	return text, checkBlocks(text), nil
