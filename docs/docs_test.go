@@ -45,7 +45,7 @@ func TestReadmeListsEveryPage(t *testing.T) {
 	readme := text(t, "../README.md") + strings.ReplaceAll(text(t, "README.md"), "](", "](docs/") +
 		strings.ReplaceAll(text(t, "reference/README.md"), "](", "](docs/reference/")
 	for _, page := range pages(t) {
-		if name := filepath.ToSlash(strings.TrimPrefix(page, "../")); strings.HasPrefix(name, "docs/") && !isPointer(t, page) && !strings.Contains(readme, "]("+name+")") {
+		if name := filepath.ToSlash(strings.TrimPrefix(page, "../")); strings.HasPrefix(name, "docs/") && !strings.Contains(readme, "]("+name+")") {
 			t.Errorf("docs/README.md does not list %s", name)
 		}
 	}

@@ -2,7 +2,6 @@ package docs
 
 import (
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 )
@@ -20,12 +19,4 @@ func TestEachGuideIsShort(t *testing.T) {
 			t.Errorf("%s has %d words, and the limit is %d: split it or move details to the reference, but compress no sentences", guide, words, maxGuideWords)
 		}
 	}
-}
-
-var pointer = regexp.MustCompile(`\AThis topic has moved to .*\n\z`)
-
-// isPointer reports whether a page exists only because a released program prints its path.
-func isPointer(t *testing.T, page string) bool {
-	t.Helper()
-	return pointer.MatchString(text(t, page))
 }

@@ -27,7 +27,7 @@ func TestTheManualPrintsTheSameConfiguration(t *testing.T) {
 	guides, _ := filepath.Glob("../../docs/*.md")
 	reference, _ := filepath.Glob("../../docs/*/*.md")
 	found := 0
-	for _, page := range slices.Concat(guides, reference, []string{"../../README.md"}) {
+	for _, page := range slices.Concat(guides, reference, []string{"../../README.md", "../../CHANGELOG.md"}) {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

@@ -13,13 +13,13 @@ import (
 // relativeLink matches the text and the file of a Markdown link without a scheme.
 var relativeLink = regexp.MustCompile(`\[([^\]]*)\]\(([^):#\s]+)(?:#[^)]*)?\)`)
 
-// copyManual copies the README, the manual, and every page and picture to which they lead.
+// copyManual copies the README, the changelog, the manual, and every page and picture to which they lead.
 func copyManual(source fs.FS, dir string) error {
-	guides, err := fs.Glob(source, "docs/*.md") // no page links to those that have moved
+	guides, err := fs.Glob(source, "docs/*.md")
 	if err != nil {
 		return err
 	}
-	names := append(guides, "README.md")
+	names := append(guides, "README.md", "CHANGELOG.md")
 	for i := 0; i < len(names); i++ {
 		content, err := fs.ReadFile(source, names[i])
 		if err != nil {
