@@ -369,6 +369,10 @@ func TestTheLevelIsThatOfTheOldestNode(t *testing.T) {
 	w.until("another leads and has asked the others", func() bool {
 		return w.nodes[1].raft.IsLeader() && w.nodes[1].health.get(s.ID()).Level == 1
 	})
+	last := w.nodes[1].raft.Status().Last
+	if err := w.nodes[1].raiseLevel(t.Context()); err != nil || w.nodes[1].raft.Status().Last != last {
+		t.Errorf("the leader has proposed something while it waits: %v", err)
+	}
 	if level := w.nodes[1].View().Level(); level != 1 {
 		t.Fatalf("the level is %d while a node knows only 1", level)
 	}

@@ -99,6 +99,13 @@ func TestAProposalWaitsForTheFloorWhileAMemberIsDown(t *testing.T) {
 	for _, s := range w.nodes {
 		s.stop(t)
 	}
+	alone := configs[0]
+	alone.Level, alone.Timeout = iam.MinimumLevel, 100*time.Millisecond
+	first := start(t, alone)
+	if _, err := first.Propose(t.Context(), iam.Envelope{Command: createUser("alice"), Time: iam.At(time.Now())}); !errors.Is(err, ErrUnavailable) {
+		t.Errorf("without a quorum: %v", err)
+	}
+	first.stop(t)
 	for i, c := range configs[:2] {
 		c.Level, c.Timeout = iam.MinimumLevel, time.Minute
 		w.nodes[i] = start(t, c)

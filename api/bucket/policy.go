@@ -9,6 +9,7 @@ import (
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/authz/s3"
+	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -39,7 +40,7 @@ func putBucketPolicy(c *call.Call, b Bucket, body []byte) (iam.Command, s3Answer
 	if err := CheckPublic(c, &b, document, block); err != nil {
 		return nil, answer, err
 	}
-	b.Named = entity.NamedBy(c, document)
+	b.Named = fsm.NamesIn(document)
 	err := SetPolicy(c, &b, document, block)
 	return iam.PutBucket{Bucket: b.Bucket}, answer, err
 }

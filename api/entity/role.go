@@ -6,6 +6,7 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/authz/policy"
+	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -58,7 +59,7 @@ func CreateRole(c *call.Call) (any, error) {
 	}
 	r := iam.Role{
 		Account: c.Caller.Account, Name: c.Form["RoleName"], Path: path(c), ID: c.NewUniqueID("AROA"), Created: c.Now,
-		Description: c.Form["Description"], Trust: trust, Named: NamedBy(c, trust),
+		Description: c.Form["Description"], Trust: trust, Named: fsm.NamesIn(trust),
 		MaxSession: c.Seconds("MaxSessionDuration", DefaultMaxSession),
 		Tags:       c.Form.Tags(), Boundary: iam.ARN(c.Form["PermissionsBoundary"]),
 	}
@@ -143,7 +144,7 @@ func UpdateAssumeRolePolicy(c *call.Call) (any, error) {
 	}
 	warnOfUndecidedClaim(c, role, trust)
 	return nil, Suspending(c, usersLosingRole(c, role, trust), func() error {
-		return c.Propose(iam.UpdateRole{Role: ref(c, iam.KindRole), Trust: trust, Named: NamedBy(c, trust)})
+		return c.Propose(iam.UpdateRole{Role: ref(c, iam.KindRole), Trust: trust, Named: fsm.NamesIn(trust)})
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/authz/policy"
+	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 )
@@ -56,7 +57,7 @@ func (w *plannedItem) role(r portable.Role) {
 	} else {
 		w.create("CreateRole", create, iam.CreateRole{Role: iam.Role{
 			Account: ref.Account, Name: r.Name, Path: orRoot(r.Path), ID: w.NewUniqueID("AROA"), Created: w.Now, Description: r.Description,
-			Trust: string(r.Trust), Named: entity.NamedBy(w.Call, string(r.Trust)), MaxSession: lasts, Tags: tagsOf(r.Tags), Boundary: boundary, Origin: w.i.Source,
+			Trust: string(r.Trust), Named: fsm.NamesIn(string(r.Trust)), MaxSession: lasts, Tags: tagsOf(r.Tags), Boundary: boundary, Origin: w.i.Source,
 			MappedOnly: r.MappedOnly,
 		}}, func(v *state.View) iam.Command {
 			whole, _ := v.Role(ref.Account, ref.Name)
@@ -74,7 +75,7 @@ func (w *plannedItem) role(r portable.Role) {
 func (w *plannedItem) changeRole(old *iam.Role, r portable.Role) {
 	if w.ask("UpdateAssumeRolePolicy", form.Values{"RoleName": r.Name}) && !same(policy.Trust, entity.ShownPolicy(old.Trust, old.Named, old.Account), string(r.Trust)) &&
 		w.check(entity.CheckImportedTrust(w.Call, string(r.Trust), w.i.coming)) {
-		w.change("trust policy", iam.UpdateRole{Role: old.Ref(), Trust: string(r.Trust), Named: entity.NamedBy(w.Call, string(r.Trust))})
+		w.change("trust policy", iam.UpdateRole{Role: old.Ref(), Trust: string(r.Trust), Named: fsm.NamesIn(string(r.Trust))})
 	}
 	if r.MaxSession == 0 && r.Description == "" || !w.ask("UpdateRole", form.Values{"RoleName": r.Name}) {
 		return

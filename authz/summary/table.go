@@ -105,13 +105,6 @@ func isValid(row *iam.AccessRow) bool {
 		!slices.ContainsFunc(row.Samples, func(s iam.AccessSample) bool { return !isRecordable(s.Path) })
 }
 
-// MarkDropped records that requests of any account may be missing on a day.
-func (t *Table) MarkDropped(day iam.Day) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.markDroppedLocked("", day)
-}
-
 // ChangedAfter returns the next principals whose rows changed after a sequence number, and the number from which to continue.
 // The last part has the reporters instead. Callers must not modify the samples.
 func (t *Table) ChangedAfter(after uint64) (iam.AccessSummary, uint64) {

@@ -13,7 +13,7 @@ const summaryDay iam.Day = 20_000
 
 func sampleSummary(principals int) *summary.Table {
 	t := summary.NewTable(summaryDay.Time())
-	t.MarkDropped(summaryDay - 1)
+	t.Merge(iam.AccessSummary{Principals: []iam.PrincipalAccess{{Principal: iam.AccessPrincipal{Traits: iam.TraitAll}, Dropped: summaryDay - 1}}}, summaryDay)
 	for n := range principals {
 		row, _ := summary.NewRow(&iam.AccessRow{Action: "s3:GetObject", Target: iam.TargetObject, Bucket: "b", Path: "a/b", Last: summaryDay}, iam.AccessSource{})
 		principal := iam.AccessPrincipal{Ref: iam.Ref{Account: iam.FirstAccount, Kind: iam.KindUser, Name: strconv.Itoa(n)}}

@@ -10,7 +10,7 @@ import (
 
 func TestAccessesAreUnknownWithoutACredential(t *testing.T) {
 	s := storetest.New(t, storetest.Config{})
-	trail := readKeyTrail(t.Context(), s.Admin, "ann", "http://127.0.0.1:1", &v1.KeyReview{})
+	trail := readKeyTrail(t.Context(), s.Admin, "http://127.0.0.1:1", &v1.KeyReview{})
 	if trail.Accesses != nil || !strings.Contains(strings.Join(trail.Missing, " "), "no credential") {
 		t.Errorf("nothing was searched, but the trail is %+v", trail)
 	}
