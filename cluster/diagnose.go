@@ -36,7 +36,7 @@ func (n *membership) diagnoseStore(s *Survey, members []raft.Member) {
 	if voters := countVoters(members); voters >= n.cfg.MaxVoters || !s.hasSuccessor() {
 		others = append(others, checkVoterCount(voters)...)
 	}
-	others = slices.Concat(others, findReplaced(s.Members), checkVoteSettings(s), findConflicts(s.Members))
+	others = slices.Concat(others, n.CheckFloor(s.Members...), findReplaced(s.Members), checkVoteSettings(s), findConflicts(s.Members))
 	s.Findings = append(s.Findings, others...)
 	s.Warnings = append(s.Warnings, health.Lines(others)...)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/health"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -17,6 +18,21 @@ func (c *Config) floor() uint16 { return min(iam.MinimumLevel, c.Level) }
 
 // isBelowFloor is also true before the node has applied its log.
 func (n *store) isBelowFloor() bool { return n.View().Level() < n.cfg.floor() }
+
+// CheckFloor reports a store that is below the floor, and names the given members that keep it there.
+func (n *store) CheckFloor(members ...MemberState) []health.Finding {
+	v := n.View()
+	if v.Level() >= n.cfg.floor() || v.Store().ClusterID == "" {
+		return nil
+	}
+	cause := fmt.Sprintf("the store has cluster version %d, and this release changes it only from version %d on", v.Level(), n.cfg.floor())
+	for _, m := range members {
+		if m.Gone == "" && m.Level < n.cfg.floor() {
+			cause += fmt.Sprintf("; node %s (%s) runs an old build", m.Member.ID, m.Member.Address)
+		}
+	}
+	return health.DataNotUpgraded.When(cause)
+}
 
 // awaitFloor waits until the node has applied the entry that raises the store to the floor. The error is [ErrUnavailable] or [ErrTooOld].
 func (n *store) awaitFloor(ctx context.Context) error {

@@ -23,7 +23,7 @@ func assessReadiness(node anonymized, auditErr error) health.Verdict {
 	if !informed {
 		findings = append(findings, describeWaiting(node))
 	}
-	findings = slices.Concat(findings, health.FromError(node.Stale(), health.NodeStale), health.FromError(auditErr, health.WritesRejected), checkSharedBuckets(node.View()))
+	findings = slices.Concat(findings, node.CheckFloor(), health.FromError(node.Stale(), health.NodeStale), health.FromError(auditErr, health.WritesRejected), checkSharedBuckets(node.View()))
 	return health.Assess(findings, node.IsReplaceable())
 }
 

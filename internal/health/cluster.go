@@ -70,6 +70,13 @@ var (
 		Remedy:  "Add a node, or remove one.",
 		Command: "doorward cluster token create --kind node",
 	})
+	DataNotUpgraded = declare(Condition{
+		Code: "data_not_upgraded", Component: Cluster, Severity: Outage, Readiness: Stops, QuotesError: true,
+		Title:   "The store still has the cluster version of an old build",
+		Summary: "Changes, sign-ins and backups fail at the nodes of this release.",
+		Remedy:  "Upgrade or stop every node that runs a build before the previous release.",
+		Command: "doorward cluster status",
+	})
 	VoteSettingIgnored = declare(Condition{
 		Code: "vote_setting_ignored", Component: Cluster, Severity: Warning, QuotesError: true,
 		Title:   "A node votes although it is set not to",

@@ -12,7 +12,7 @@ var (
 		Code: "host_disconnected", Component: Host, Severity: Warning,
 		Title:   "An S3 host is not connected",
 		Summary: "Changes and revocations do not reach it.",
-		Remedy:  "Start Doorward on that host, or fix its network. If the store was restored from before a rotation of its certificate authority, the host needs a new join token. If the host is retired and has a join token, delete the token.",
+		Remedy:  "Start Doorward on that host, or fix its network. Upgrade it if it runs a build before the previous release. If the store was restored from before a rotation of its certificate authority, the host needs a new join token. If the host is retired and has a join token, delete the token.",
 		Command: "doorward cluster token list",
 	})
 	HostRejected = declare(Condition{

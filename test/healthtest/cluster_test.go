@@ -12,6 +12,7 @@ import (
 
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cluster"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/health"
 )
 
@@ -98,6 +99,23 @@ var clusterRows = []row{{
 		return func() { set(false) }
 	},
 	want: conditions{health.VoteSettingIgnored},
+}, {
+	name:  "a node is upgraded beside a build before the previous release",
+	nodes: 3,
+	tune:  func(c *cluster.Config) { c.Level = iam.MinimumLevel - 1 },
+	cause: func(s *site) func() {
+		upgrade := func(node int) {
+			s.stop(node)
+			s.Node(node).Config().Level = cluster.DefaultConfig().Level
+			s.start(node)
+		}
+		upgrade(0)
+		return func() {
+			upgrade(1)
+			upgrade(2)
+		}
+	},
+	want: conditions{health.DataNotUpgraded},
 }, {
 	name: "tenants of an earlier release share buckets",
 	tune: func(c *cluster.Config) { c.Level = 9 },
