@@ -115,15 +115,25 @@ var clusterRows = []row{{
 			upgrade(2)
 		}
 	},
-	want: conditions{health.DataNotUpgraded},
+	harm:    changeAt(0),
+	may:     conditions{health.StoreAPIUnavailable},
+	want:    conditions{health.DataNotUpgraded},
+	unready: []string{"node0"},
 }, {
 	name: "tenants of an earlier release share buckets",
 	tune: func(c *cluster.Config) { c.Level = 9 },
+	upgrade: func(s *site) {
+		n := s.Node(0)
+		sealed, err := n.SealSecret("AKIAPHYSICS", []byte("secret"))
+		s.must(err)
+		_, err = n.Do(s.t.Context(), iam.CreateAccount{Account: iam.Account{ID: "111111111111", Name: "physics"}, RootKey: iam.AccessKey{ID: "AKIAPHYSICS", Secret: sealed}})
+		s.must(err)
+		n.Stop()
+		n.Config().Level = cluster.DefaultConfig().Level
+		openRecords(n.Config())
+		n.Restart()
+	},
 	cause: func(s *site) func() {
-		s.administer("POST /v1/accounts", v1.AccountChange{Name: new("physics")}, nil)
-		s.stop(0)
-		s.Node(0).Config().Level = cluster.DefaultConfig().Level
-		s.start(0)
 		return func() { s.administer("DELETE /v1/shared-buckets", nil, nil) }
 	},
 	want: conditions{health.BucketsShared},

@@ -60,6 +60,12 @@ func (c hostCarrier) Dial(ctx context.Context, address string) (net.Conn, error)
 }
 
 func newSite(t *testing.T, nodes int, tune func(*cluster.Config)) *site {
+	s := newSiteWithoutAPI(t, nodes, tune)
+	s.open(nodes)
+	return s
+}
+
+func newSiteWithoutAPI(t *testing.T, nodes int, tune func(*cluster.Config)) *site {
 	s := &site{t: t, apis: map[int]*service.Part{}}
 	s.World = clustertest.New(t, nodes, func(c *cluster.Config) {
 		c.OwnTLS = true
@@ -71,7 +77,12 @@ func newSite(t *testing.T, nodes int, tune func(*cluster.Config)) *site {
 		}
 	})
 	t.Cleanup(s.end)
-	key, err := s.Leader().ReplaceRootKey(t.Context())
+	return s
+}
+
+// open serves the API, and adds a user, an S3 server and a gateway.
+func (s *site) open(nodes int) {
+	key, err := s.Leader().ReplaceRootKey(s.t.Context())
 	s.must(err)
 	s.root = sigv4.Credentials{AccessKeyID: key.ID, Secret: string(key.Secret.Reveal())}
 	for i := range nodes {
@@ -83,7 +94,6 @@ func newSite(t *testing.T, nodes int, tune func(*cluster.Config)) *site {
 		"PolicyDocument", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"*"}]}`))
 	s.newS3Server("s3", "data")
 	s.newGateway("gateway").start()
-	return s
 }
 
 // openRecords gives a node that is about to start its audit log and history.

@@ -26,6 +26,8 @@ type row struct {
 	name  string
 	nodes int // default 1
 	tune  func(*cluster.Config)
+	// upgrade, if set, turns the store into upgraded data of an earlier release, which has the conditions from the start.
+	upgrade func(*site)
 	// cause causes the accident, and returns the remedy that the conditions name.
 	cause func(*site) (remedy func())
 	// harm acts as a client that the accident harms. If it is nil, the accident is only a risk, and [site.work] must succeed.
@@ -67,13 +69,19 @@ func TestStatusNamesTheCauseOfEachAccident(t *testing.T) {
 	for _, r := range rows {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
-			synctest.Test(t, func(t *testing.T) { r.play(newSite(t, max(r.nodes, 1), r.tune)) })
+			synctest.Test(t, func(t *testing.T) { r.play(newSiteWithoutAPI(t, max(r.nodes, 1), r.tune)) })
 		})
 	}
 }
 
 func (r *row) play(s *site) {
-	s.await("before the accident", time.Minute, s.checkHealthy)
+	if r.upgrade != nil {
+		r.upgrade(s)
+	}
+	s.open(max(r.nodes, 1))
+	if r.upgrade == nil {
+		s.await("before the accident", time.Minute, s.checkHealthy)
+	}
 	remedy := r.cause(s)
 	if r.harm == nil {
 		s.await("the client, whom the accident must not harm", time.Minute, s.work)
