@@ -1,7 +1,7 @@
 // Package released translates between the records of package iam and the form that released builds read and compare.
 //
 // Those builds encode some records as records of another type. Snapshots, log entries, the history, the feed and all
-// checksums always use that form, so that nodes and sidecars of all builds work together:
+// checksums always use that form, so that all stored data opens, and the previous release runs beside this one:
 //
 //	in memory                  in bytes and sums
 //	iam.Controls               a policy of the account "organizations": its path marks it disabled or deleted
