@@ -102,14 +102,3 @@ func (m *moveSite) awaitReports(t *testing.T, servers int) {
 		return reported == servers && len(l.Unknown)+len(l.Sidecars) == 0
 	})
 }
-
-// awaitComparingGateway waits until the store reaches a gateway that has both servers.
-func (m *moveSite) awaitComparingGateway(t *testing.T) {
-	c := newClient(t, m.dev.Endpoint, m.gateway.key)
-	wait.For(t, func() error {
-		l, err := client.Get(t.Context(), c, v1.LocateBucket, v1.BucketName.Is("photos"))
-		must(t, err)
-		_, err = client.FindCommonGateway(&l, "ceph")
-		return err
-	})
-}
