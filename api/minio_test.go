@@ -294,7 +294,7 @@ func TestNobodyAdministersByMinIOsPolicies(t *testing.T) {
 		`"Action":"*","NotResource":"arn:aws:s3:::a/*"`:                   true,
 		`"Action":"*","Resource":"arn:aws:s3:::a/*"`:                      false,
 		`"Action":"s3:*","Resource":"*"`:                                  false,
-		`"NotAction":"s3:DeleteObject","Resource":"arn:aws:s3:::a/*"`:     false,
+		`"NotAction":"s3:PutObject","Resource":"arn:aws:s3:::a/*"`:        false,
 		`"Action":["s3:*","admin:*"],"Resource":["arn:aws:s3:::*","*"]`:   false,
 		`"Action":"iam:GetUser","Resource":"arn:aws:iam::*:user/someone"`: false,
 	} {

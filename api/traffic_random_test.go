@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/doorward/doorward/authz/s3"
+
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/compare"
@@ -50,6 +52,10 @@ func (w *randomTraffic) newDocument(isForBucket bool) string {
 		effect, action := w.pick("Allow", "Allow", "Allow", "Allow", "Deny"), w.pick(`"s3:*Object*"`, `["s3:*Object","s3:ListBucket"]`, `"s3:GetObject"`, `["s3:Put*Object","s3:ListBucket"]`)
 		list[i] = fmt.Sprintf(`{"Effect":%q%s,"Action":%s,%q:[%q,%q]%s}`, effect, principal, action,
 			w.pick("Resource", "Resource", "Resource", "Resource", "Resource", "NotResource"), resource(), resource(), w.pick("", "", "", "", `,"Condition":`+w.newCondition(), `,"Condition":`+w.newCondition()))
+	}
+	kind := map[bool]policy.Kind{true: policy.Resource, false: policy.Identity}[isForBucket]
+	if policy.FindDeadDenies(policy.ParseStored([]byte(policyWith(list...)), kind), s3.Carries) != nil {
+		return w.newDocument(isForBucket)
 	}
 	return policyWith(list...)
 }

@@ -113,14 +113,14 @@ func TestNobodyLosesADenyForLonger(t *testing.T) {
 	w.user("bob", deny("s3:*", "*"))
 	for name, a := range map[string]answer{
 		"an inline policy":              w.call(ann, "DeleteUserPolicy", "UserName", "ann", "PolicyName", "p0"),
-		"an inline policy, replaced":    w.call(ann, "PutUserPolicy", "UserName", "ann", "PolicyName", "p0", "PolicyDocument", deny("s3:GetObject", "arn:aws:s3:::none")),
+		"an inline policy, replaced":    w.call(ann, "PutUserPolicy", "UserName", "ann", "PolicyName", "p0", "PolicyDocument", deny("s3:GetObject", "arn:aws:s3:::none/*")),
 		"a managed policy":              w.call(ann, "DetachUserPolicy", "UserName", "ann", "PolicyArn", frozen),
 		"a managed policy, for all":     w.json(ann, "POST", "/v1/policies/detach", `{"policy":"`+frozen+`"}`),
 		"a managed policy, by MinIO":    w.admin(ann, "POST", "idp/builtin/policy/detach", object{"policies": []string{"frozen"}, "user": "ann"}),
 		"a group":                       w.call(ann, "RemoveUserFromGroup", "UserName", "ann", "GroupName", "guests"),
 		"a group, emptied":              w.json(ann, "DELETE", "/v1/groups/guests/members", ""),
 		"the policy of a group":         w.call(ann, "DeleteGroupPolicy", "GroupName", "guests", "PolicyName", "p"),
-		"a managed policy, rewritten":   w.call(ann, "CreatePolicyVersion", "PolicyArn", frozen, "PolicyDocument", deny("s3:Put*", "arn:aws:s3:::none"), "SetAsDefault", "true"),
+		"a managed policy, rewritten":   w.call(ann, "CreatePolicyVersion", "PolicyArn", frozen, "PolicyDocument", deny("s3:Put*", "arn:aws:s3:::none/*"), "SetAsDefault", "true"),
 		"the policy of a group, pruned": w.json(ann, "DELETE", "/v1/groups/guests?cascade=true", ""),
 	} {
 		if a.status != 403 || !strings.Contains(a.message, "cannot remove a Deny that applies to you") {

@@ -64,7 +64,7 @@ func FindUndecidedClaim(u *iam.User, trust *policy.Document) string {
 	hasVariable := func(value policy.Text) bool { return strings.Contains(value.Value, "${") }
 	for _, statement := range trust.Statements {
 		for _, condition := range statement.Conditions {
-			name, isClaim := strings.CutPrefix(strings.ToLower(condition.Key.Value), strings.ToLower(u.Person.Provider)+":")
+			name, isClaim := policy.ClaimOf(condition.Key.Value, u.Person.Provider)
 			isKnown := slices.ContainsFunc(ClaimsOf(u), func(c iam.Claim) bool { return strings.EqualFold(c.Name, name) })
 			if isClaim && (!isKnown || slices.ContainsFunc(condition.Values, hasVariable)) {
 				return name

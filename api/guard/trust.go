@@ -44,9 +44,8 @@ func testsClaim(condition policy.Condition, provider string, claims []iam.Claim)
 			return false
 		}
 	}
-	return slices.ContainsFunc(claims, func(claim iam.Claim) bool {
-		return strings.EqualFold(condition.Key.Value, provider+":"+claim.Name)
-	})
+	name, isClaim := policy.ClaimOf(condition.Key.Value, provider)
+	return isClaim && slices.ContainsFunc(claims, func(claim iam.Claim) bool { return strings.EqualFold(claim.Name, name) })
 }
 
 // SetClaim sets the condition key of a token's claim, unless the claim has no values.

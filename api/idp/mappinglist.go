@@ -1,9 +1,6 @@
 package idp
 
 import (
-	"fmt"
-	"slices"
-
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -59,34 +56,4 @@ func listMappedOnlyRoles(c *call.Call, p *iam.Provider) (names []string) {
 		}
 	}
 	return names
-}
-
-// warnOfEscapes warns of the roles that lack the Deny of a newly mapped group, and of the groups whose Deny the mapping's role lacks.
-func warnOfEscapes(c *call.Call, p *iam.Provider, role *iam.Role, added iam.GroupMapping) {
-	for other := range c.View.Roles(p.Account, "") {
-		if other.Name != role.Name && mayTrust(c, other, p) {
-			warnOfEscape(c, other, added)
-		}
-	}
-	for _, m := range mappingsOfProvider(c, p) {
-		if m.Group != added.Group {
-			warnOfEscape(c, role, m)
-		}
-	}
-}
-
-// warnOfEscape warns if the group of a mapping has a Deny, and a role lacks that mapping.
-func warnOfEscape(c *call.Call, role *iam.Role, m iam.GroupMapping) {
-	g, _ := c.View.Group(role.Account, m.Group)
-	m.Mapping.Role = role.ARN()
-	if slices.Contains(g.SSO, m.Mapping) || !entity.HasDeny(c, g) {
-		return
-	}
-	warning := "Users may escape a group's Deny by signing in with another role. You are not allowed to read that group or role."
-	if mayRead(c, "iam:GetRole", entity.OfRole(role)) && mayRead(c, "iam:GetGroup", entity.OfGroup(g)) {
-		warning = fmt.Sprintf("Users who sign in with role %s escape the Deny of group %s. Map %q to that group in role %[1]s too.", role.Name, g.Name, m.Mapping.Value)
-	}
-	if !slices.Contains(c.Warnings, warning) {
-		c.Warnings = append(c.Warnings, warning)
-	}
 }

@@ -53,9 +53,13 @@ func Export(c *call.Call) (*portable.Document, error) {
 		if err := c.Abandoned(); err != nil {
 			return nil, err
 		}
-		if wanted(u.Origin) && out.checkUser(u) {
-			d.Users = append(d.Users, portableUser(c, u))
+		if !wanted(u.Origin) || !out.checkUser(u) {
+			continue
 		}
+		if err := checkDeniesExported(c, u); err != nil {
+			return nil, err
+		}
+		d.Users = append(d.Users, portableUser(c, u))
 	}
 	out.warn()
 	if !one {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 )
@@ -48,6 +49,32 @@ func (l *omissions) checkUser(u *iam.User) (exported bool) {
 		}
 	}
 	return own
+}
+
+// checkDeniesExported rejects the export of a user who would lose a Deny together with an omitted group.
+func checkDeniesExported(c *call.Call, u *iam.User) error {
+	var omitted, exported []entity.Holder
+	for _, name := range u.MemberOf() {
+		if g, ok := c.View.Group(u.Account, name); ok && comesBack(g) {
+			omitted = append(omitted, entity.OfGroup(g))
+		} else if ok {
+			exported = append(exported, entity.OfGroup(g))
+		}
+	}
+	if len(omitted) == 0 {
+		return nil
+	}
+	policies := entity.PoliciesOfGroup(c, entity.OfUser(u))
+	for _, g := range exported {
+		policies = append(policies, entity.PoliciesOfGroup(c, g)...)
+	}
+	for _, g := range omitted {
+		if lost := entity.FindLostDeny(c, g, policies); lost != "" {
+			return iam.Errorf(iam.InvalidInput, "An export omits the group %s of a directory or identity provider, so user %s would lose the Deny of its policy %s. "+
+				"First attach that policy to the user, or to a local group of the user.", g.Ref.Name, u.Name, lost)
+		}
+	}
+	return nil
 }
 
 func (l *omissions) recordPolicies(who string, policies []string, inline []iam.InlinePolicy) {

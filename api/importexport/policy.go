@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/portable"
@@ -69,6 +70,7 @@ func (w *plannedItem) newPolicy(p portable.Policy, create form.Values) {
 		Default: 1, Next: 2, Tags: tagsOf(p.Tags), Origin: w.i.Source,
 	}
 	w.create("CreatePolicy", create, iam.CreatePolicy{Policy: made}, func(*state.View) iam.Command { return iam.CreatePolicy{Policy: made} })
+	w.lint(call.Draft{Kind: policy.Identity, Document: string(p.Document)})
 }
 
 // newVersion makes the document the default version. Where there are as many versions as
@@ -78,6 +80,7 @@ func (w *plannedItem) newVersion(old *iam.Policy, document string) {
 	if !w.ask("CreatePolicyVersion", arn) || same(policy.Identity, old.DefaultDocument(), document) {
 		return
 	}
+	w.lint(call.Draft{Kind: policy.Identity, Document: document, Stored: []string{old.DefaultDocument()}})
 	if len(old.Versions) >= maxVersions && w.ask("DeletePolicyVersion", arn) {
 		oldest := old.Versions[0]
 		if oldest.Number == old.Default {
@@ -169,6 +172,7 @@ func (w *plannedItem) holding(ref iam.Ref, policies []string, inline []portable.
 	for _, p := range inline {
 		w.ask("Put"+word(ref.Kind)+"Policy", form.Values{entity.ParameterOf[ref.Kind]: ref.Name, "PolicyName": p.Name})
 		if e, err := entity.Lookup(w.Call, ref.Kind, ref.Name); w.check(err) && !says(e.Inline, p) {
+			w.lint(entity.DraftInline(e.Inline, p.Name, string(p.Document)))
 			w.change("inline policy "+p.Name, iam.PutInlinePolicy{On: ref, Policy: iam.InlinePolicy{Name: p.Name, Document: string(p.Document)}})
 		}
 	}

@@ -64,6 +64,7 @@ func (w *plannedItem) role(r portable.Role) {
 			return iam.CreateRole{Role: *whole}
 		})
 		w.check(entity.CheckImportedTrust(w.Call, string(r.Trust), w.i.coming))
+		w.lint(entity.DraftTrust(&iam.Role{MappedOnly: r.MappedOnly}, string(r.Trust)))
 		w.policyMeant(r.Boundary, boundary)
 	}
 	w.holding(ref, r.Policies, r.Inline)
@@ -75,6 +76,7 @@ func (w *plannedItem) role(r portable.Role) {
 func (w *plannedItem) changeRole(old *iam.Role, r portable.Role) {
 	if w.ask("UpdateAssumeRolePolicy", form.Values{"RoleName": r.Name}) && !same(policy.Trust, entity.ShownPolicy(old.Trust, old.Named, old.Account), string(r.Trust)) &&
 		w.check(entity.CheckImportedTrust(w.Call, string(r.Trust), w.i.coming)) {
+		w.lint(entity.DraftTrust(old, string(r.Trust)))
 		w.change("trust policy", iam.UpdateRole{Role: old.Ref(), Trust: string(r.Trust), Named: fsm.NamesIn(string(r.Trust))})
 	}
 	if r.MaxSession == 0 && r.Description == "" || !w.ask("UpdateRole", form.Values{"RoleName": r.Name}) {

@@ -17,7 +17,7 @@ var defaultActions = map[string]oneOrMany{
 // isDefault reports whether a converted document is that of MinIO's default policy with the name.
 func isDefault(name, document string) bool {
 	actions, exists := defaultActions[name]
-	return exists && IsUnchanged(document, string(allowed(actions, []string{allBuckets})), policy.Identity)
+	return exists && isSame(document, convertUpdate(string(allowed(actions, []string{allBuckets})), policy.Identity))
 }
 
 // IsRestricted reports whether a document has a Deny, a condition, or fewer buckets or actions than MinIO's default policy with the name.

@@ -12,6 +12,7 @@ import (
 	"github.com/doorward/doorward/api/idp"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
+	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -91,7 +92,7 @@ func explainTrust(c *call.Call, role *iam.Role, id webIdentity, p *iam.Provider,
 // describeMiss describes a condition that a token does not meet.
 func describeMiss(m *authz.Miss, issuer string) string {
 	subject, source := m.Key, "request"
-	if claim, ok := strings.CutPrefix(m.Key, issuer+":"); ok {
+	if claim, ok := policy.ClaimOf(m.Key, issuer); ok {
 		subject, source = "the claim "+claim, "token"
 	}
 	actual := "no such value"

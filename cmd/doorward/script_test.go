@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -143,7 +144,10 @@ func startDev(ts *testscript.TestScript, neg bool, args []string) {
 	path, err := exec.LookPath("doorward")
 	ts.Check(err)
 	stage.log.Reset()
-	stage.dev = exec.Command(path, append([]string{"dev", "--listen", "127.0.0.1:0", "--output", "json"}, args...)...)
+	if !slices.Contains(args, "--listen") {
+		args = append(args, "--listen", "127.0.0.1:0")
+	}
+	stage.dev = exec.Command(path, append([]string{"dev", "--output", "json"}, args...)...)
 	stage.dev.Dir, stage.dev.Env = ts.MkAbs("."), []string{"HOME=" + ts.Getenv("HOME")}
 	stage.dev.Stderr = &stage.log
 	out, err := stage.dev.StdoutPipe()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -74,25 +75,30 @@ func (a *app) listOwnDenied(ctx context.Context, c *client.Client, caller *v1.Ca
 func (a *app) requestExplanation(ctx context.Context, c *client.Client, q v1.Question) (v1.Explanation, error) {
 	if q.User+q.Role+string(q.AccessKeyID) != "" {
 		x, _, err := client.Do(ctx, c, v1.Explain, q)
-		if !isDenied(err) || string(q.AccessKeyID) != a.signer.AccessKeyID && !a.signsAs(ctx, c, q.User) {
-			return x, hintOn(iam.AccessDenied, err, "Ask an administrator. Or sign with the credential in question, and omit --user, --role and --access-key.")
+		if !isDenied(err) {
+			return x, err
+		}
+		if string(q.AccessKeyID) != a.signer.AccessKeyID {
+			if err := a.checkSignsAs(ctx, c, q.User, err); err != nil {
+				return x, hintOn(iam.AccessDenied, err, "Ask an administrator. Or sign with the credential in question, and omit --user, --role and --access-key.")
+			}
 		}
 	}
 	x, _, err := client.Do(ctx, c, v1.ExplainCaller, v1.Inquiry{Action: q.Action, Resource: q.Resource, Context: q.Context, Unknown: q.Unknown})
 	return x, err
 }
 
-// signsAs reports whether the signing credential belongs to a user. It warns if the credential can have fewer permissions than the user.
-func (a *app) signsAs(ctx context.Context, c *client.Client, user string) bool {
-	caller := findCaller(ctx, c)
-	if !isUser(caller, user) {
-		return false
+// checkSignsAs returns denial unless the signing credential belongs to a user. It fails for a session or a service account of that
+// user, which can have other permissions.
+func (a *app) checkSignsAs(ctx context.Context, c *client.Client, user string, denial error) error {
+	switch caller := findCaller(ctx, c); {
+	case !isUser(caller, user):
+		return denial
+	case a.signer.SessionToken != "" || caller.Kind != iam.KindUser.String():
+		return withHint(fmt.Errorf("cannot decide for the user %s, because the signing key %s can have other permissions", user, a.signer.AccessKeyID),
+			"Sign with the user's own key, or as an administrator. To test the signing key, omit --user.")
 	}
-	if a.signer.SessionToken != "" || caller.Kind != iam.KindUser.String() {
-		a.ignoresUser = true
-		a.say("Warning: --user is ignored. The result is that of the signing key %s, which can have fewer permissions than its user.", a.signer.AccessKeyID)
-	}
-	return true
+	return nil
 }
 
 // changeOwnPassword calls ChangePassword if the user is the caller, and returns the access key ID. Otherwise it returns denial.

@@ -27,7 +27,10 @@ func (a *app) decideAll(ctx context.Context, c *client.Client, flags simulation,
 	if err == nil {
 		answers, err = c.Simulate(ctx, wanted)
 	}
-	if flags.canBeCaller && isDenied(err) && a.signsAs(ctx, c, flags.user) {
+	if flags.canBeCaller && isDenied(err) {
+		if err := a.checkSignsAs(ctx, c, flags.user, err); err != nil {
+			return nil, err
+		}
 		return a.decideOwn(ctx, c, wanted, q.Context)
 	}
 	if err != nil {
