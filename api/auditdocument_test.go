@@ -2,10 +2,13 @@ package api
 
 import (
 	"fmt"
+	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/iam"
 )
 
 func TestAFileInPlaceOfAPolicyIsAuditedByItsSize(t *testing.T) {
@@ -44,4 +47,50 @@ func TestAFileInPlaceOfAPolicyIsAuditedByItsSize(t *testing.T) {
 			t.Errorf("no record has %s", want)
 		}
 	}
+}
+
+// documentFields returns the names of the fields of a request that hold policies or their names.
+func documentFields(t reflect.Type) (names []string) {
+	for f := range t.Fields() {
+		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		if f.Anonymous {
+			names = append(names, documentFields(f.Type)...)
+		} else if policyWords.MatchString(name) && f.Type != reflect.TypeFor[iam.ARN]() && f.Type.Kind() != reflect.Uint32 {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func TestNoFieldForAPolicyAuditsAKeyFile(t *testing.T) {
+	t.Parallel()
+	w, dir := audited(t)
+	file, fields := quote(`{"secret_access_key": "Kx7q"}`), 0
+	for _, r := range v1Routes {
+		method, path, _ := strings.Cut(regexp.MustCompile(`\{\w+\}`).ReplaceAllString(r.Pattern, "000000000000"), " ")
+		for _, name := range documentFields(r.in) {
+			for _, value := range []string{file, "[" + file + "]", "[[" + file + "]]"} {
+				w.json(w.root, method, path, fmt.Sprintf(`{%q:%s}`, name, value))
+			}
+			fields++
+		}
+	}
+	records := w.recorded(dir)
+	for _, r := range records {
+		if text := fmt.Sprintln(r.Action, r.Parameters); strings.Contains(text, "Kx7q") {
+			t.Errorf("recorded: %s", text)
+		}
+	}
+	if fields < 10 || len(records) < 3*fields {
+		t.Errorf("%d fields, %d records", fields, len(records))
+	}
+}
+
+func TestABodyWithASurplusBraceIsRejected(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	for _, rest := range []string{"}", "]", " {}", ",", "x"} {
+		w.want(w.json(w.root, "POST", "/v1/users", `{"name":"ann"}`+rest), 400, "InvalidInput")
+	}
+	w.mustJSON(w.root, "POST", "/v1/users", `{"name":"ann"}`+" \r\n")
 }

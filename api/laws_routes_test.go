@@ -256,6 +256,10 @@ var userPlays = []play{
 	},
 	func(e *escalation) []string { return []string{"POST", "/v1/users/" + e.user() + "/access-keys", `{}`} },
 	func(e *escalation) []string { return []string{"DELETE", "/v1/users/" + e.user() + "/secret-key", ""} },
+	func(e *escalation) []string {
+		user := e.user()
+		return []string{"DELETE", "/v1/access-keys/" + user + "?UserName=" + user, ""}
+	},
 	func(*escalation) []string {
 		return []string{"ChangePassword", "OldPassword", "Battery-Staple", "NewPassword", "Correct-Horse-7"}
 	},

@@ -41,7 +41,7 @@ func TestSessionsEndWhoseBeginningIsForgotten(t *testing.T) {
 		made := p.mustJSON(key, "POST", "/v1/service-accounts", `{}`)
 		service := credentials{id: made["access_key_id"].(string), secret: made["secret_access_key"].(string)}
 		role := begin(key, service)
-		p.mustJSON(key, "DELETE", "/v1/service-accounts/"+service.id, "")
+		p.propose(iam.DeleteServiceAccount{ServiceAccount: iam.Ref{Account: account, Kind: iam.KindServiceAccount, Name: service.id}}) // without its follow-up
 		p.world.must(p.root, "DeleteAccessKey", "UserName", "ann", "AccessKeyId", key.id)
 		p.propose(iam.ExpireSessions{Cutoff: iam.At(p.now().Add(20 * time.Minute)), Max: 100})
 		p.world.must(role, "ListUsers")

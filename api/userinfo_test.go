@@ -1,16 +1,19 @@
 package api
 
 import (
+	"crypto/sha1"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/doorward/doorward/api/call"
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/iam"
 )
 
 // userInfoWorld has a provider whose ID tokens have no groups, with endpoints for UserInfo and sign-out.
@@ -161,7 +164,7 @@ func TestALoginAndATestNeedANewAuthentication(t *testing.T) {
 	}
 }
 
-func TestPinningACertificateGivesAWarning(t *testing.T) {
+func TestAnUntrustedCertificateNeedsItsThumbprint(t *testing.T) {
 	t.Parallel()
 	idp := newIdentityProvider(t)
 	for _, isTrusted := range []bool{true, false} {
@@ -170,11 +173,18 @@ func TestPinningACertificateGivesAWarning(t *testing.T) {
 			verifier.Roots = nil
 		}
 		w := newWorldAs(t, call.Config{Identity: verifier})
-		warning := w.must(w.root, "CreateOpenIDConnectProvider", "Url", example).header.Get("X-Doorward-Warnings")
-		p, _ := w.store.View().Provider(account, "idp.example.com")
-		if strings.Contains(warning, p.Thumbprints[0]) == isTrusted {
-			t.Errorf("trusted: %v, and the warning is %q", isTrusted, warning)
+		a := w.call(w.root, "CreateOpenIDConnectProvider", "Url", example)
+		if _, exists := w.store.View().Provider(account, "idp.example.com"); exists != isTrusted {
+			t.Fatalf("trusted: %v: %s", isTrusted, a.body)
 		}
+		if isTrusted {
+			continue
+		}
+		thumbprint := fmt.Sprintf("%x", sha1.Sum(idp.server.Certificate().Raw))
+		if !regexp.MustCompile("oidc.authorities.*"+thumbprint).MatchString(a.message) || a.header.Get(iam.ReasonHeader) != "UntrustedCertificate" {
+			t.Errorf("the rejection: %s", a.body)
+		}
+		w.must(w.root, "CreateOpenIDConnectProvider", "Url", example, "ThumbprintList.member.1", thumbprint)
 	}
 }
 

@@ -39,6 +39,7 @@ var v1Matrix = matrixOf(map[string][3]string{
 	"GET /v1/users/{name}/access-keys":         {"/v1/users/target/access-keys", "", targetUser},
 	"POST /v1/users/{name}/access-keys":        {"/v1/users/target/access-keys", `{}`, targetUser},
 	"PATCH /v1/users/{name}/access-keys/{key}": {"/v1/users/target/access-keys/AKIAIOSFODNN7EXAMPLE", `{"status":"Active"}`, targetUser},
+	"DELETE /v1/access-keys/{key}":             {"/v1/access-keys/AKIAIOSFODNN7EXAMPLE?UserName=target", "", targetUser},
 	"GET /v1/sessions":                         {"/v1/sessions?user=target", "", targetUser},
 	"DELETE /v1/sessions/{key}":                {"/v1/sessions/ASIANOSUCHSESSION000", "", "*"},
 	"POST /v1/sessions/revoke":                 {"/v1/sessions/revoke", `{"user":"target"}`, targetUser},

@@ -7,26 +7,29 @@ type Reason string
 
 // The reasons. They are part of the API, which sends them in [ReasonHeader].
 const (
-	ReasonAccountDisabled    Reason = "AccountDisabled"
-	ReasonClockSkew          Reason = "ClockSkew" // the time of the signature is too far from the server's time
-	ReasonIfMatchUnsupported Reason = "IfMatchUnsupported"
-	ReasonIndexNotReached    Reason = "IndexNotReached"   // a sidecar did not receive the requested index in time
-	ReasonLastAdministrator  Reason = "LastAdministrator" // the change would lock out the last administrator, or the root user
-	ReasonMaxSession         Reason = "MaxSession"        // the duration exceeds the setting max_session
-	ReasonNoSelfAssume       Reason = "NoSelfAssume"      // the setting self_assume is false
-	ReasonNoSuchAccount      Reason = "NoSuchAccount"
-	ReasonNoSuchGroup        Reason = "NoSuchGroup"
-	ReasonNoSuchRole         Reason = "NoSuchRole"
-	ReasonNoSuchUser         Reason = "NoSuchUser"
-	ReasonNotAMember         Reason = "NotAMember" // of the cluster
-	ReasonOperatorOnly       Reason = "OperatorOnly"
-	ReasonOwnerOnly          Reason = "OwnerOnly"         // only its owner can quarantine the credential
-	ReasonPolicyHasVersions  Reason = "PolicyHasVersions" // only its previous versions prevent the deletion of a policy
-	ReasonPolicyTooLarge     Reason = "PolicyTooLarge"
-	ReasonQuarantined        Reason = "Quarantined"    // the call would make a leaked secret work again
-	ReasonRequestExpired     Reason = "RequestExpired" // a presigned URL
-	ReasonUnknownField       Reason = "UnknownField"
-	ReasonVersionLimit       Reason = "VersionLimit" // a policy has the maximum number of versions
+	ReasonAccountDisabled      Reason = "AccountDisabled"
+	ReasonClockSkew            Reason = "ClockSkew" // the time of the signature is too far from the server's time
+	ReasonIfMatchUnsupported   Reason = "IfMatchUnsupported"
+	ReasonIndexNotReached      Reason = "IndexNotReached"   // a sidecar did not receive the requested index in time
+	ReasonLastAdministrator    Reason = "LastAdministrator" // the change would lock out the last administrator, or the root user
+	ReasonMaxSession           Reason = "MaxSession"        // the duration exceeds the setting max_session
+	ReasonNamedByBuckets       Reason = "NamedByBuckets"    // bucket policies would apply to the next LDAP user with the name
+	ReasonNoSelfAssume         Reason = "NoSelfAssume"      // the setting self_assume is false
+	ReasonNoSuchAccount        Reason = "NoSuchAccount"
+	ReasonNoSuchGroup          Reason = "NoSuchGroup"
+	ReasonNoSuchRole           Reason = "NoSuchRole"
+	ReasonNoSuchUser           Reason = "NoSuchUser"
+	ReasonNotAMember           Reason = "NotAMember" // of the cluster
+	ReasonOperatorOnly         Reason = "OperatorOnly"
+	ReasonOwnerOnly            Reason = "OwnerOnly"         // only its owner can quarantine the credential
+	ReasonPolicyHasVersions    Reason = "PolicyHasVersions" // only its previous versions prevent the deletion of a policy
+	ReasonPolicyTooLarge       Reason = "PolicyTooLarge"
+	ReasonQuarantined          Reason = "Quarantined"    // the call would make a leaked secret work again
+	ReasonRequestExpired       Reason = "RequestExpired" // a presigned URL
+	ReasonUnknownField         Reason = "UnknownField"
+	ReasonUntrustedCertificate Reason = "UntrustedCertificate" // of an identity provider
+	ReasonUserDisabled         Reason = "UserDisabled"         // the deletion would let the user sign in again
+	ReasonVersionLimit         Reason = "VersionLimit"         // a policy has the maximum number of versions
 )
 
 // ReasonHeader is the response header that has the reason of an error.

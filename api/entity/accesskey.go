@@ -9,6 +9,7 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/nodeapi"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 )
@@ -172,7 +173,15 @@ func ParseStatus(s string) iam.Status {
 	return iam.Inactive
 }
 
+// DeleteAccessKey leaves the sessions of a generated key, as in AWS. Vault's rotation of its own key relies on that.
 func DeleteAccessKey(c *call.Call) (any, error) {
+	c.KeepsSessions = true
+	_, err := RemoveAccessKey(c)
+	return nil, err
+}
+
+// RemoveAccessKey deletes a key, and revokes its sessions.
+func RemoveAccessKey(c *call.Call) (*v1.Done, error) {
 	key, err := ownKey(c)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@
 //	minio:SITE, aws:ACCOUNT, ceph:SITE      another system; the operator names the site
 //	doorward:CLUSTER                        the export of a store
 //	apply:SET, csv:NAME                     files written for this store
+//	apply:                                  such files, which form no set and are never pruned
 //	(empty)                                 a call of a program, or an export of an old release
 //
 // An import joins an identity that exists only if the origin is its source, or if the

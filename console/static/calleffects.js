@@ -138,6 +138,7 @@ const routeEffects = {
   "DELETE /v1/users/{name}/secret-key": removes("access key", "UserName"),
   "POST /v1/users/{name}/access-keys": actionEffects.CreateAccessKey,
   "PATCH /v1/users/{name}/access-keys/{key}": updatesCredential("access key"),
+  "DELETE /v1/access-keys/{key}": actionEffects.DeleteAccessKey,
   "POST /v1/service-accounts": (_, name) => [{ change: "added", what: "service account", name }],
   "PATCH /v1/service-accounts/{key}":
     updatesCredential("service account", { description: "description", name: "label", policy: "policy" }),

@@ -329,7 +329,7 @@ func (n *namesakes) checkReviewAndApply(p *ssoPerson) {
 	text, err = json.Marshal(document)
 	n.must(err)
 	n.must(os.WriteFile(export, text, 0o600))
-	for _, command := range [][]string{{"apply", "--file", export}, {"import", "doorward", export, "--yes"}} {
+	for _, command := range [][]string{{"apply", "--file", export, "--set", "site"}, {"import", "doorward", export, "--yes"}} {
 		if out, err := n.try(append(command, "--adopt", "*/*")...); err == nil || !strings.Contains(out, "--suspensions 2") {
 			t.Errorf("%s: %v: %s", command, err, out)
 		}

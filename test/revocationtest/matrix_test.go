@@ -42,6 +42,7 @@ const (
 	everything = "src S T F R X A L K O SR SL SX RR AS AR KR AX"
 	sessions   = "S T F R X SR SX RR AS AR KR AX"
 	allButO    = "src S T F R X A L K SR SL SX RR AS AR KR AX"
+	ofSource   = "src S T F R X SR SX RR" // the source key and its sessions
 	ssoKeys    = "A L O AS AR AX"
 )
 
@@ -89,22 +90,56 @@ var rows = []row{
 	{"local SSO LDAP", "the root key is replaced", "POST /v1/accounts/{account}/root-key", "", func(p *person) { p.v1(p.root, "POST /v1/accounts/"+string(p.id)+"/root-key", "") }},
 	{"local", "the quarantine is undone", "", sessions, (*person).quarantineAndUndo},
 	{"SSO LDAP", "the quarantine is undone", "", "src " + sessions, (*person).quarantineAndUndo},
-	{"local", "IAM deletes the user", "DeleteUser", "src S T F A L K O SL AS", (*person).deleteByIAM},
+	{"local", "IAM deletes the user", "DeleteUser", "A L K O SL AS AR " + ofSource, (*person).deleteByIAM},
 	{"local", "IAM deletes the user with service accounts and links", "DeleteUser", everything, (*person).deleteWhatIAMLists},
-	{"local", "IAM disables the key", "UpdateAccessKey", "src", func(p *person) {
+	{"local", "IAM disables the key", "UpdateAccessKey", ofSource, func(p *person) {
 		p.query(p.admin, "UpdateAccessKey", "UserName", p.name, "AccessKeyId", p.name, "Status", "Inactive")
 	}},
-	{"local", "the key is disabled", "PATCH /v1/users/{name}/access-keys/{key}", "src", func(p *person) {
+	{"local", "the key is disabled", "PATCH /v1/users/{name}/access-keys/{key}", ofSource, func(p *person) {
 		p.v1(p.admin, "PATCH /v1/users/"+p.name+"/access-keys/"+p.name, `{"status":"Inactive"}`)
 	}},
-	{"local", "the key is rotated", "DeleteAccessKey", "src", func(p *person) { p.query(p.has["K"], "DeleteAccessKey", "AccessKeyId", p.name) }},
-	{"local", "the secret is removed", "DELETE /v1/users/{name}/secret-key", "src", func(p *person) { p.v1(p.admin, "DELETE /v1/users/"+p.name+"/secret-key", "") }},
-	{"local", "a new secret is set", "PUT /v1/users/{name}/secret-key", "src", func(p *person) { p.setSecret(p.name, "Second-Secret-2") }},
-	{"local SSO LDAP", "the service account is disabled", "PATCH /v1/service-accounts/{key}", "A AS", func(p *person) {
+	{"local", "the key is disabled and enabled", "UpdateAccessKey", "S T F R X SR SX RR", func(p *person) {
+		for _, status := range []string{"Inactive", "Active"} {
+			p.query(p.admin, "UpdateAccessKey", "UserName", p.name, "AccessKeyId", p.name, "Status", status)
+		}
+	}},
+	{"local", "a node fails after it has disabled the key", "", ofSource, func(p *person) {
+		p.commitAlone(iam.UpdateAccessKey{Owner: p.user(p.name).Ref(), Key: iam.AccessKeyID(p.name), Status: iam.Inactive})
+	}},
+	{"local", "a node fails after it has disabled the service account", "", "A AS AR", func(p *person) {
+		s, _ := p.node.View().ServiceAccount(iam.AccessKeyID(p.has["A"].id))
+		p.commitAlone(iam.UpdateServiceAccount{ServiceAccount: s.Ref(), Status: iam.Inactive})
+	}},
+	{"local", "IAM deletes the password", "DeleteAccessKey", ofSource, func(p *person) { p.query(p.has["K"], "DeleteAccessKey", "AccessKeyId", p.name) }},
+	{"local", "IAM deletes a generated key", "DeleteAccessKey", "K", func(p *person) { p.query(p.has["K"], "DeleteAccessKey", "AccessKeyId", p.has["K"].id) }},
+	{"local", "a key deletes itself", "DELETE /v1/access-keys/{key}", "K KR", func(p *person) { p.v1(p.has["K"], "DELETE /v1/access-keys/"+p.has["K"].id, "") }},
+	{"local", "the key is deleted", "DELETE /v1/access-keys/{key}", "K KR", func(p *person) { p.v1(p.admin, "DELETE /v1/access-keys/"+p.has["K"].id+"?UserName="+p.name, "") }},
+	{"local", "the secret is removed", "DELETE /v1/users/{name}/secret-key", ofSource, func(p *person) { p.v1(p.admin, "DELETE /v1/users/"+p.name+"/secret-key", "") }},
+	{"local", "a new secret is set", "PUT /v1/users/{name}/secret-key", ofSource, func(p *person) { p.setSecret(p.name, "Second-Secret-2") }},
+	{"local", "the same secret is set", "PUT /v1/users/{name}/secret-key", "", func(p *person) { p.setSecret(p.name, "First-Secret-1") }},
+	{"local", "the user changes her password", "ChangePassword", ofSource, func(p *person) {
+		p.query(p.admin, "PutUserPolicy", "UserName", p.name, "PolicyName", "own", "PolicyDocument", allow("", "iam:ChangePassword"))
+		p.query(p.has["src"], "ChangePassword", "OldPassword", "First-Secret-1", "NewPassword", "Second-Secret-2")
+	}},
+	{"local", "the user is renamed", "UpdateUser", "src", func(p *person) { p.query(p.admin, "UpdateUser", "UserName", p.name, "NewUserName", "new-"+p.name) }},
+	{"local", "the case of the name changes", "UpdateUser", "src", func(p *person) {
+		p.query(p.admin, "UpdateUser", "UserName", p.name, "NewUserName", strings.ToUpper(p.name))
+	}},
+	{"local", "a renamed user gets a new secret", "PUT /v1/users/{name}/secret-key", ofSource, func(p *person) {
+		p.query(p.admin, "UpdateUser", "UserName", p.name, "NewUserName", "new-"+p.name)
+		p.setSecret("new-"+p.name, "Second-Secret-2")
+	}},
+	{"local", "the key of the next user with the former name is disabled", "", "src", func(p *person) {
+		p.query(p.admin, "UpdateUser", "UserName", p.name, "NewUserName", "new-"+p.name)
+		p.query(p.admin, "CreateUser", "UserName", p.name)
+		p.setSecret(p.name, "Second-Secret-2")
+		p.query(p.admin, "UpdateAccessKey", "UserName", p.name, "AccessKeyId", p.name, "Status", "Inactive")
+	}},
+	{"local SSO LDAP", "the service account is disabled", "PATCH /v1/service-accounts/{key}", "A AS AR AX", func(p *person) {
 		p.v1(p.has["src"], "PATCH /v1/service-accounts/"+p.has["A"].id, `{"status":"Inactive"}`)
 	}},
-	{"local", "the service account is rotated", "POST /v1/service-accounts/{key}/rotate", "A", func(p *person) { p.v1(p.has["src"], "POST /v1/service-accounts/"+p.has["A"].id+"/rotate", "") }},
-	{"local", "the service account is deleted", "DELETE /v1/service-accounts/{key}", "A AS", func(p *person) { p.v1(p.has["src"], "DELETE /v1/service-accounts/"+p.has["A"].id, "") }},
+	{"local", "the service account is rotated", "POST /v1/service-accounts/{key}/rotate", "A AS AR", func(p *person) { p.v1(p.has["src"], "POST /v1/service-accounts/"+p.has["A"].id+"/rotate", "") }},
+	{"local", "the service account is deleted", "DELETE /v1/service-accounts/{key}", "A AS AR", func(p *person) { p.v1(p.has["src"], "DELETE /v1/service-accounts/"+p.has["A"].id, "") }},
 	{"local", "the link is revoked", "DELETE /v1/links/{key}", "L", func(p *person) { p.v1(p.has["src"], "DELETE /v1/links/"+p.has["L"].id, "") }},
 	{"local SSO", "SCIM deactivates the user", "", everything, func(p *person) { p.deactivate(p.scimPath) }},
 	{"local SSO", "SCIM deletes the user", "", everything, func(p *person) { p.scim("DELETE "+p.scimPath, "") }},
@@ -194,6 +229,9 @@ func (p *person) findDead(kind string) (dead []string) {
 	}
 	return dead
 }
+
+// commitAlone applies a command without the API's follow-up steps.
+func (p *person) commitAlone(cmd iam.Command) { (&mapped{tenant: p.tenant}).mustCommit(cmd) }
 
 func (p *person) disableAndEnable() {
 	p.setStatus(p.name, "Inactive")

@@ -270,5 +270,5 @@ func deletionNamesBuckets(f *staff) {
 		_, err := f.node.Propose(f.t.Context(), iam.Envelope{Command: iam.PutBucket{Bucket: bucket}, Time: iam.At(f.now())})
 		f.check(err)
 	}
-	f.wantWarning(f.deleteCascading(f.names[0]), "these buckets: hers.")
+	f.wantRejected(f.tryV1(f.admin, "DELETE /v1/users/"+f.names[0]+"?cascade=true", ""), "these buckets grant: hers.")
 }

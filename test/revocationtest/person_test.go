@@ -94,7 +94,7 @@ func areAddressedByAnyName(n *tenant, d *directory, _, _ string) {
 	n.v1(n.admin, "POST /v1/sessions/revoke", fmt.Sprintf(`{"user":%q}`, name))
 	n.setStatus(name, "Inactive")
 	n.wantReads(false, program)
-	n.wantWarning(n.v1(n.admin, "DELETE /v1/users/"+url.PathEscape(name)+"?cascade=true", ""), "can sign in again")
+	n.wantWarning(n.v1(n.admin, "DELETE /v1/users/"+url.PathEscape(name)+"?cascade=true&allow_sign_in=true", ""), "can sign in again")
 }
 
 func endWhenTheirNameIsReused(n *tenant, d *directory, ann, _ string) {

@@ -145,18 +145,32 @@ func (q *sequence) enableKey(x *access) bool {
 	return q.tryQuery(q.admin, "UpdateAccessKey", "UserName", x.person, "AccessKeyId", x.id, "Status", "Active").status == http.StatusOK
 }
 
+// withSessions returns a key and the sessions that it has started.
+func (q *sequence) withSessions(key *access) []*access {
+	return q.filter(func(x *access) bool {
+		for x != nil && x.isSession() {
+			x = x.issuer
+		}
+		return x == key
+	})
+}
+
 func (q *sequence) disableKey(x *access) {
 	if x.mustWork() {
 		q.query(q.admin, "UpdateAccessKey", "UserName", x.person, "AccessKeyId", x.id, "Status", "Inactive")
 		x.disabling = q.numbered(x.id + " is disabled")
-		q.stop(x.disabling, []*access{x}, func() bool { return q.enableKey(x) })
+		q.stop(x.disabling, q.withSessions(x), func() bool { return q.enableKey(x) })
 	}
 }
 
 func (q *sequence) deleteKey(x *access) {
 	if !x.has("is deleted") && !x.mayFail {
 		call, cause := q.query(q.admin, "DeleteAccessKey", "UserName", x.person, "AccessKeyId", x.id), q.numbered(x.id+" is deleted")
-		q.stop(cause, []*access{x}, q.undoOnce(cause, call))
+		stopped := []*access{x}
+		if x.id == x.person { // a password
+			stopped = q.withSessions(x)
+		}
+		q.stop(cause, stopped, q.undoOnce(cause, call))
 	}
 }
 

@@ -34,9 +34,7 @@ too, if one of these sources contains it.`,
 			if err != nil {
 				return err
 			}
-			if key.SessionToken == "" {
-				a.warnReadableOutput()
-			}
+			a.protectOutput()
 			return a.text(a.formatVariables(key, plain))
 		},
 	}

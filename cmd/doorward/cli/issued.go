@@ -25,17 +25,17 @@ func (a *app) retireKey(ctx context.Context, c *client.Client, key string, retir
 	return nil
 }
 
-// listIssued returns the usable credentials that a key has issued, if the caller can find them.
+// listIssued returns the usable credentials that a key has issued, without its sessions, if the caller can find them.
 func listIssued(ctx context.Context, c *client.Client, key string) (issued []v1.DerivedCredential, isKnown bool) {
 	reach, _, err := client.Do(ctx, c, v1.QuarantineKey, v1.KeyToQuarantine{DryRun: true, ListOnly: true}, v1.AccessKeyID.Is(key))
-	issued = slices.DeleteFunc(reach.Credentials, func(x v1.DerivedCredential) bool { return string(x.ID) == key })
+	issued = slices.DeleteFunc(reach.Credentials, func(x v1.DerivedCredential) bool { return string(x.ID) == key || x.Kind == v1.KindSession })
 	return issued, err == nil || errors.Is(err, &client.Error{Code: iam.NoSuchEntity})
 }
 
 func (a *app) reportIssued(key string, issued []v1.DerivedCredential, isKnown bool) {
 	switch {
 	case !isKnown:
-		a.say("Any sessions, service accounts and links that %s issued keep working.", key)
+		a.say("Any service accounts, links and access keys that %s issued keep working.", key)
 	case len(issued) == 0:
 		return
 	default:

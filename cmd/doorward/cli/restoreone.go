@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,7 +29,7 @@ func (r *restoreOne) add(cmd *cobra.Command) {
 	f.StringVar(&r.name, "only", "", "restore only `KIND/NAME` into the running store: user/alice, group/staff, role/backup, policy/reports or bucket/photos")
 	f.BoolVar(&r.check, "check", false, "with --only: only show what would be done")
 	f.BoolVarP(&r.yes, "yes", "y", false, "with --only: skip the confirmation prompt")
-	f.BoolVar(&r.allowUnauthenticated, "allow-unauthenticated", false, "with --only: accept a backup that has no MAC, or whose encryption key the store no longer has")
+	f.BoolVar(&r.allowUnauthenticated, "allow-unauthenticated", false, "accept a backup that has no MAC or, with --only, whose encryption key the store no longer has")
 }
 
 // restoreWords has no hint, because the remedy depends on the conflict, whose text names it.
@@ -82,7 +81,7 @@ func (r *restoreOne) extract(s *wire.Snapshot, account iam.AccountID) (v1.Backup
 			return request, withHint(fmt.Errorf("the backup was altered after it was saved: none of its MACs matches %s", r.name), "Restore from another backup.")
 		}
 	case !r.allowUnauthenticated:
-		return request, withHint(errors.New("the backup has no MAC, so it could have been altered or forged"), "Earlier releases wrote such backups. If you trust the file, add --allow-unauthenticated.")
+		return request, errNoMAC
 	}
 	return request, nil
 }

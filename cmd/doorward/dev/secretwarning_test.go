@@ -6,12 +6,14 @@ import (
 	"testing"
 )
 
-func TestOnlyAWelcomeWithASecretHasItsWarning(t *testing.T) {
+func TestTheOutputIsProtectedOnlyBeforeASecret(t *testing.T) {
 	for secret, want := range map[string]bool{"secret": true, "": false} {
-		var messages strings.Builder
-		err := announce(Config{JSON: true, Out: io.Discard, Err: &messages, SecretWarning: "chmod"}, Ready{SecretAccessKey: secret})
-		if err != nil || strings.Contains(messages.String(), "chmod") != want {
-			t.Errorf("with the secret %q: %v, %s", secret, err, &messages)
+		var out strings.Builder
+		isProtected := false
+		protect := func() { isProtected = out.Len() == 0 }
+		err := announce(Config{JSON: true, Out: &out, Err: io.Discard, ProtectOut: protect}, Ready{SecretAccessKey: secret})
+		if err != nil || isProtected != want {
+			t.Errorf("with the secret %q: %v, %t", secret, err, isProtected)
 		}
 	}
 }

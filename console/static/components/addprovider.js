@@ -42,7 +42,7 @@ export function addProvider() {
     run: async (values) => {
       const preset = presets.find(({ id }) => id === values.preset);
       const value = (name) => (values[`${name}-${preset.id}`] || "").trim();
-      const created = await query("CreateOpenIDConnectProvider", {
+      const created = await createProvider({
         Url: preset.issuer(value("issuer")), "ClientIDList.member.1": value("client"),
       });
       const arn = created.OpenIDConnectProviderArn;
@@ -51,6 +51,25 @@ export function addProvider() {
     },
   });
 }
+
+/**
+ * createProvider registers a provider. If the nodes do not trust its certificate, it asks for the thumbprint.
+ * @param {Record<string, string>} parameters
+ */
+const createProvider = (parameters) => query("CreateOpenIDConnectProvider", parameters).catch(async (error) => {
+  if (error.reason !== "UntrustedCertificate") throw error;
+  const created = await dialog({
+    title: "Trust this certificate?", verb: "Trust and add", text: error.message,
+    fields: [
+      { name: "thumbprint", label: "SHA-1 thumbprint", hint: "Copy it from the provider's own host.", required: true },
+    ],
+    run: ({ thumbprint }) => query("CreateOpenIDConnectProvider", {
+      ...parameters, "ThumbprintList.member.1": thumbprint.replace(/[\s:]/g, ""),
+    }),
+  });
+  if (!created) throw error;
+  return created;
+});
 
 // allowSignIn deletes the new provider if it fails, so that the form can be sent again.
 async function allowSignIn(arn, preset, client_id, client_secret) {

@@ -1,6 +1,6 @@
 // The access keys of the root user, which it manages with one of them.
 
-import { query } from "../api.js";
+import { query, v1 } from "../api.js";
 import { dialog, reveal, risky, toggle } from "../form.js";
 import { table } from "../table.js";
 import { button, code, section, state, when } from "../view.js";
@@ -27,8 +27,8 @@ const keysBy = (by) => section("Access keys", async (again) => {
       risky(
         "Delete",
         AccessKeyId,
-        "The key stops working immediately. This cannot be undone.",
-        () => query("DeleteAccessKey", { AccessKeyId }, by),
+        "The key and its sessions stop working immediately. This cannot be undone.",
+        () => v1("DELETE", ["access-keys", AccessKeyId], { by }),
         again,
       ),
     ]],

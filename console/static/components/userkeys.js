@@ -1,6 +1,6 @@
 // The access keys of one user.
 
-import { might, query, v1 } from "../api.js";
+import { might, v1 } from "../api.js";
 import { dialog, reveal, risky, toggle } from "../form.js";
 import { face } from "../icons.js";
 import { table } from "../table.js";
@@ -65,8 +65,8 @@ export const userKeys = (name) => section("Access keys", async (again) => {
           might("iam:DeleteAccessKey") && risky(
             "Delete",
             `the access key ${id}`,
-            "The key stops working immediately. This cannot be undone.",
-            () => query("DeleteAccessKey", { UserName: name, AccessKeyId: id }),
+            "The key and its sessions stop working immediately. This cannot be undone.",
+            () => v1("DELETE", ["access-keys", id], { parameters: { UserName: name } }),
             again,
           ))),
     ];
@@ -86,7 +86,7 @@ export const change = (body) => async (k) => v1("PATCH", path(k), { body });
  * itsName tells the key that is a user's name, with which people sign in to the console.
  * @param {Record<string, any>} k
  */
-const itsName = (k) => k.kind === "user" && k.access_key_id.toLowerCase() === k.user.toLowerCase();
+const itsName = (k) => k.kind === "user" && (k.password || k.access_key_id.toLowerCase() === k.user.toLowerCase());
 
 /**
  * replace has a user or service account go on with another key. What people sign in with gets a new secret key, since
@@ -105,6 +105,7 @@ export async function replace(k) {
  */
 async function rotate(k) {
   const over = Date.parse(k.expires) < Date.now();
+  const own = k.fixed_expires ?? k.expires;
   const latest = k.expires ? dayOf(k.expires) : expiry.max;
   const week = dayOf(Date.now() + 7 * 864e5);
   const made = await dialog({
@@ -128,11 +129,15 @@ async function rotate(k) {
             required: true, only: ["days", "day"],
           },
         ]),
-      { ...expiry, name: "until", label: "Expiration of the new key" },
+      // a rotation must not make temporary access permanent
+      {
+        ...expiry, name: "until", label: "Expiration of the new key",
+        ...own && { required: true, value: over ? "" : dayOf(own), hint: "Required, because the old key has one." },
+      },
     ],
     run: async ({ days, expires: typed, until }) => {
       const made = await v1("POST", ["users", k.user, "access-keys"], {
-        body: until ? { expires: instant(until) } : {},
+        body: until ? { expires: instant(until, own) } : {},
       });
       if (over) return made;
       const last = days === "day" ? typed : dayOf(Date.now() + days * 864e5);

@@ -5,7 +5,7 @@ import { asSeen, dialog, reveal } from "../form.js";
 import { button } from "../view.js";
 import { attach, policiesField } from "./permissions.js";
 import { groupsField } from "./pickers.js";
-import { generated, replaced, secretKey } from "./secretkey.js";
+import { generated, replaced, secretKey, staySignedIn } from "./secretkey.js";
 
 /** @param {{uid?: number | string, gid?: number | string}} record */
 export const idsOf = ({ uid, gid }) => {
@@ -39,7 +39,24 @@ export const join = async (UserName, groups, Expires) => {
 const path = (name) => ["users", name];
 
 /** @param {string} name */
-export const remove = (name) => v1("DELETE", path(name), { parameters: { cascade: true } });
+const remove = (name) => v1("DELETE", path(name), { parameters: { cascade: true } });
+
+/**
+ * removeOne deletes a user. It asks again if the deletion would let a disabled SSO or LDAP user sign in.
+ * @param {string} name
+ */
+export const removeOne = (name) => remove(name).catch(async (error) => {
+  if (error.reason !== "UserDisabled") throw error;
+  const answer = await dialog({
+    title: `Allow ${name} to sign in again?`, verb: "Delete and allow sign-in", danger: true,
+    text: "Only this disabled user prevents the sign-in. "
+      + "Delete the user only after you have removed the person at the directory or identity provider.",
+    run: () => v1("DELETE", path(name), { parameters: { cascade: true, allow_sign_in: true } }),
+  });
+  if (!answer) throw new Error(`${name} was not deleted, and stays disabled.`);
+  return answer;
+});
+
 const everythingGoes = "All access keys, service accounts, sessions and inline policies are also deleted. "
   + "You can undo this under Logs, Changes.";
 
@@ -122,6 +139,7 @@ export async function newSecret({ name, secret_key: old }, again, gently) {
     run: async (given) => {
       const secret = given.secretKey || generated();
       const { access_key_id } = await v1("PUT", [...path(name), "secret-key"], { body: { secret_key: secret } });
+      await staySignedIn(access_key_id, secret);
       return { access_key_id, secret_access_key: !given.secretKey && secret };
     },
   });

@@ -1,6 +1,6 @@
 // The access keys of everybody: how old, used when, until when.
 
-import { list, might, query, v1 } from "../api.js";
+import { list, might, v1 } from "../api.js";
 import { finder } from "../finder.js";
 import { badge, button, code, lastUse, link, note, renew, since, title } from "../view.js";
 import { expiry, instant, keyExpiry } from "../components/expiration.js";
@@ -11,7 +11,7 @@ import { keyState } from "../components/suspension.js";
 const kinds = {
   all: ["All"], old: [`Older than ${oldest} days`], unused: [`Unused for ${oldest} days`], expiring: ["Expiring within 14 days"], inactive: ["Disabled"],
 };
-const remove = async (k) => (k.kind === "user" ? query("DeleteAccessKey", { UserName: k.user, AccessKeyId: k.access_key_id }) : v1("DELETE", path(k)));
+const remove = async (k) => (k.kind === "user" ? v1("DELETE", ["access-keys", k.access_key_id], { parameters: { UserName: k.user } }) : v1("DELETE", path(k)));
 
 // owned are all keys but those of links.
 async function* owned(asked) {
@@ -34,7 +34,7 @@ export const keys = () => [
       { verb: "Set expiration", needs: "iam:UpdateAccessKey", fields: [{ ...expiry, hint: "Last day on which the keys work.", required: true }], run: (k, { expires }) => change({ expires: instant(expires) })(k) },
       { verb: "Remove expiration", needs: "iam:UpdateAccessKey", text: "The keys work until they are disabled or deleted. The maximum key age in Settings still applies.", run: change({ expires: null }) },
       { verb: "Enable", needs: "iam:UpdateAccessKey", text: "The keys work again.", run: change({ status: "Active" }) },
-      { verb: "Disable", needs: "iam:UpdateAccessKey", text: "The keys stop working immediately. You can enable them again.", danger: true, run: change({ status: "Inactive" }) },
+      { verb: "Disable", needs: "iam:UpdateAccessKey", text: "The keys and their sessions stop working immediately. You can enable them again.", danger: true, run: change({ status: "Inactive" }) },
       { verb: "Delete", needs: "iam:DeleteAccessKey", text: "The keys stop working immediately. This cannot be undone.", danger: true, final: true, run: remove },
     ],
   }),

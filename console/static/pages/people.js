@@ -20,7 +20,7 @@ import { accountsOf } from "../components/serviceaccounts.js";
 import { sessions } from "../components/sessions.js";
 import { suggestButton } from "../components/suggestion.js";
 import { userKeys } from "../components/userkeys.js";
-import { bulk, join, more, notItsName, remove, setStatus } from "../components/users.js";
+import { bulk, join, more, notItsName, removeOne, setStatus } from "../components/users.js";
 import { suspensionNotice } from "../components/suspension.js";
 
 const kinds = { all: ["All"], "no-permissions": ["Without access"], inactive: ["Disabled"] };
@@ -64,7 +64,7 @@ export function person(name, tab) {
     const held = tools.contains(document.activeElement); // on what is about to go
     tools.replaceChildren(...[!active && might("iam:UpdateUser") && button("Enable", () => back(name), "main"), menu("More", more(u, renew), active && !u.sign_in && suggestButton("user", name), may("iam:SimulatePrincipalPolicy") && button("Check a request", () => go("access", "one-request", "user", name)),
       (active || u.suspension) && might("iam:UpdateUser") && button(app ? "Disable application" : "Disable user", () => left(u), "danger"),
-      might("iam:DeleteUser") && risky("Delete", name, "All access keys, service accounts, links, sessions and inline policies are also deleted. You can undo this under Logs, Changes.", () => remove(name), () => go(app ? "applications" : "users")))].filter(Boolean));
+      might("iam:DeleteUser") && risky("Delete", name, "All access keys, service accounts, links, sessions and inline policies are also deleted. You can undo this under Logs, Changes.", () => removeOne(name), () => go(app ? "applications" : "users")))].filter(Boolean));
     if (held) document.getElementById("main").focus({ preventScroll: true });
     return u;
   };
