@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // Dev is a running `doorward dev`, with the fields of its ready file.
@@ -23,7 +24,7 @@ func StartDev(ctx context.Context, program, dir string, flags ...string) (*Dev, 
 		return nil, err
 	}
 	args := []string{"dev", "--data", filepath.Join(dir, "data"), "--ready-file", ready, "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"}
-	p, err := Start(ctx, filepath.Join(dir, "doorward.log"), nil, program, append(args, flags...)...)
+	p, err := Start(ctx, filepath.Join(dir, "doorward.log"), nil, program, KeepLast(append(args, flags...), "--data", "--listen", "--http", "--gateway")...)
 	if err != nil {
 		return nil, err
 	}
@@ -61,4 +62,16 @@ func StartDevFor(t Test, program, dir string, flags ...string) *Dev {
 		}
 	})
 	return dev
+}
+
+// KeepLast returns the arguments with only the last value of each named flag, because doorward rejects a repetition.
+func KeepLast(args []string, names ...string) (kept []string) {
+	for i := 0; i < len(args); i++ {
+		if slices.Contains(names, args[i]) && slices.Contains(args[i+1:], args[i]) {
+			i++
+			continue
+		}
+		kept = append(kept, args[i])
+	}
+	return kept
 }

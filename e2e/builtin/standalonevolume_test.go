@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/doorward/doorward/bench/process"
+
 	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/internal/tier"
 )
@@ -84,7 +86,7 @@ func TestStandaloneWorksOnAVolumeWithoutSockets(t *testing.T) {
 	s.start("DOORWARD_BUCKETS=app", "TMPDIR="+temp)
 	s.expect("200 OK", s.send("s3", "PUT", s.s3+"/app/a", "kept"))
 
-	second := exec.Command(s.running.Path, append(s.running.Args[1:], "--listen", "127.0.0.1:0", "--gateway", "127.0.0.1:0")...)
+	second := exec.Command(s.running.Path, process.KeepLast(append(s.running.Args[1:], "--listen", "127.0.0.1:0", "--gateway", "127.0.0.1:0"), "--listen", "--gateway")...)
 	second.Env = s.running.Env
 	if out, err := second.CombinedOutput(); err == nil {
 		t.Errorf("a second process has used the volume: %s", out)

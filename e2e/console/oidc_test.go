@@ -4,6 +4,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/sha1"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
@@ -68,6 +69,10 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	b.fill("Client ID", "console")
 	b.fill("Client secret", "s3cr3t")
 	b.press("Add")
+	b.see("the SHA-1 thumbprint is " + p.thumbprint)
+	b.photograph("provider-certificate")
+	b.fill("SHA-1 thumbprint", p.thumbprint)
+	b.press("Trust and add")
 	b.see("Reachable")
 	b.see(s.Endpoint + "/console/")
 	b.press("Edit")
@@ -204,7 +209,7 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	// People of another account sign in at an address of their own.
 	s.doorward(t, "account", "create", "physics")
 	inPhysics := func(args ...string) string { return s.doorward(t, append(args, "--account", "physics")...) }
-	arn := regexp.MustCompile(`arn:\S+`).FindString(inPhysics("oidc", "create", "https://"+providerIP, "--client-id", "console"))
+	arn := regexp.MustCompile(`arn:\S+`).FindString(inPhysics("oidc", "create", "https://"+providerIP, "--client-id", "console", "--thumbprint", p.thumbprint))
 	inPhysics("oidc", "sign-in", "https://"+providerIP, "--client-id", "console", "--client-secret-file", s.file(t, "s3cr3t"), "--address", s.Endpoint+"/console/", "--name", "Physics")
 	inPhysics("role", "create", "physicists", "--trust", s.file(t, `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Principal":{"Federated":"`+arn+`"},"Action":"sts:AssumeRoleWithWebIdentity",
 		"Condition":{"StringEquals":{"`+providerIP+`:aud":"console","`+providerIP+`:sub":"ann"}}}}`))
@@ -245,9 +250,10 @@ func (b *browser) arrive(address string) {
 
 // provider is a small identity provider with one client.
 type provider struct {
-	key   *ecdsa.PrivateKey
-	mu    sync.Mutex
-	codes map[string]url.Values // requests by the code that answered them
+	thumbprint string
+	key        *ecdsa.PrivateKey
+	mu         sync.Mutex
+	codes      map[string]url.Values // requests by the code that answered them
 }
 
 func startProvider(t *testing.T) *provider {
@@ -265,7 +271,7 @@ func startProvider(t *testing.T) *provider {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &provider{key: key, codes: map[string]url.Values{}}
+	p := &provider{key: key, codes: map[string]url.Values{}, thumbprint: fmt.Sprintf("%x", sha1.Sum(certificate))}
 	server := &http.Server{Handler: p}
 	go server.Serve(l)
 	t.Cleanup(func() { server.Close() })

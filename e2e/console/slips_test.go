@@ -69,7 +69,7 @@ func TestNobodyGetsMoreThanTheFormSays(t *testing.T) {
 	b.part("the key that a user signs in with keeps its name, and gets another secret", func(t *testing.T) {
 		b.visit("#/users/alice/keys")
 		b.run(`click([...(await patiently("key", () => [...document.querySelectorAll("tbody tr")].find((row) => row.innerText.trim().startsWith("alice")))).querySelectorAll("button")].find((b) => b.innerText === "Rotate"))`)
-		b.see("The old secret key stops working immediately")
+		b.see("The old secret key and its sessions stop working immediately")
 		b.press("Rotate")
 		now := b.revealed(s)
 		if now.AccessKeyID != "alice" {

@@ -161,7 +161,7 @@ func TestNobodyIsToldWhatIsNotTrue(t *testing.T) {
 		}
 		b.visit("#/account")
 		b.press("Change secret key")
-		b.see("The old secret key stops working immediately")
+		b.see("The old secret key and its sessions stop working immediately")
 		b.fill("Current secret key", carol.SecretAccessKey)
 		b.press("Change")
 		now := b.revealed(s)
@@ -170,6 +170,9 @@ func TestNobodyIsToldWhatIsNotTrue(t *testing.T) {
 		if out, err := carol.try("whoami"); err == nil {
 			t.Errorf("the old secret key still works: %s", out)
 		}
+		b.visit("#/")
+		b.see("Hello, carol")
+		b.gone("Your session is no longer valid")
 		b.press("Sign out")
 	})
 

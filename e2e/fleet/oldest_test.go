@@ -108,7 +108,7 @@ func TestOldestBackupIsRestored(t *testing.T) {
 	t.Parallel()
 	s, before := openArchive(t, oldestCluster)
 	s.must(os.RemoveAll(filepath.Join(s.dir, "node0")))
-	_, err := s.Offline(t.Context(), 0, "backup", "restore", filepath.Join(s.dir, "backup.age"), "--passphrase-file", filepath.Join(s.dir, "passphrase"))
+	_, err := s.Offline(t.Context(), 0, "backup", "restore", filepath.Join(s.dir, "backup.age"), "--allow-unauthenticated", "--passphrase-file", filepath.Join(s.dir, "passphrase"))
 	s.must(err)
 	s.startNodes(0)
 	s.checkNodeAcceptsChanges(0, before)

@@ -128,7 +128,7 @@ func (s *filled) restore(backup *wire.Snapshot) {
 	for node := range 3 {
 		s.must(errors.Join(s.StopNode(node), os.RemoveAll(filepath.Join(s.dir, fmt.Sprint("node", node)))))
 	}
-	_, err = s.Offline(s.t.Context(), 0, "backup", "restore", file, "--identity-file", keyFile)
+	_, err = s.Offline(s.t.Context(), 0, "backup", "restore", file, "--allow-unauthenticated", "--identity-file", keyFile)
 	s.must(errors.Join(err, s.StartNode(s.t.Context(), 0)))
 }
 

@@ -120,7 +120,7 @@ func (w *week) replaceNode() {
 
 func (w *week) runDrill() {
 	w.stop(w.spare)
-	drill := append(w.settings(w.spare), "--data", w.path("drill"))
+	drill := process.KeepLast(append(w.settings(w.spare), "--data", w.path("drill")), "--data")
 	w.must(w.doorward(append([]string{"backup", "restore", w.path("backup.age"), "--identity-file", w.path("identity"), "--drill"}, drill...)...))
 	w.start(w.spare, nil, append([]string{"server"}, drill...)...)
 	w.restartGateways()
