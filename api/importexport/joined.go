@@ -5,6 +5,7 @@ import (
 
 	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/compare"
 	"github.com/doorward/doorward/authz/policy"
@@ -29,9 +30,13 @@ func (w *plannedItem) checkAdditive(detail string, c iam.Command) {
 	}
 	if slices.ContainsFunc(effect.Diff(before, side.View(), side.Changes()), func(e effect.Effect) bool { return !w.isAdditive(&e, side.View()) }) {
 		kind, name := w.item.Kind, w.item.Name
+		owner, flags := w.i.Source, "--adopt"
+		if portable.SetOf(owner) == "" {
+			owner, flags = "an apply without a set", "--set NAME --adopt"
+		}
 		w.err = iam.Errorf(iam.EntityAlreadyExists,
-			"The %s %s was not created by %s, which can only add to it and cannot make this change: %s. To let the files change it, adopt it: --adopt '%s/%s'.",
-			kind, name, w.i.Source, detail, kind, name)
+			"The %s %s was not created by %s, which can only add to it and cannot make this change: %s. To let the files change it, adopt it: %s '%s/%s'.",
+			kind, name, owner, detail, flags, kind, name)
 	}
 }
 

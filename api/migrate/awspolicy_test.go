@@ -48,6 +48,7 @@ func TestTheAccountIsReplacedOnlyInConditionsOnAccounts(t *testing.T) {
 		`"aws:PrincipalAccount":"OLD"`:                              `"aws:PrincipalAccount":"NEW"`,
 		`"AWS:resourceaccount":["444455556666","a]","OLD"]`:         `"AWS:resourceaccount":["444455556666","a]","NEW"]`,
 		`"s3:ResourceAccount":OLD,"s3:prefix":"OLD"`:                `"s3:ResourceAccount":"NEW","s3:prefix":"OLD"`,
+		`"aws:PrincipalArn":["*:OLD:user/*","*/cdk-OLD-*"]`:         `"aws:PrincipalArn":["*:NEW:user/*","*/cdk-OLD-*"]`,
 		`"aws:userid":["OLD:guest","AROA*:OLD"]`:                    `"aws:userid":["NEW:guest","AROA*:OLD"]`,
 		`"aws:PrincipalAccount":"OLD","sts:ExternalId":"OLD"`:       `"aws:PrincipalAccount":"NEW","sts:ExternalId":"OLD"`,
 		`"aws:PrincipalTag/a":"OLD","aws:PrincipalAccount":[1,OLD]`: `"aws:PrincipalTag/a":"OLD","aws:PrincipalAccount":[1,"NEW"]`,

@@ -47,7 +47,7 @@ func TestUsualGuardrailsAreAccepted(t *testing.T) {
 		"MinIO's actions":  `"Action":["s3:DeleteBucket","s3:ForceDeleteBucket","s3:ListenBucketNotification"],"Resource":"@b"`,
 		"another service":  `"Action":"ec2:RunInstances","Resource":"*","Condition":{"StringEquals":{"aws:SourceVpc":"vpc-1","aws:RequestTag/a":"b*\u00a0"}}`,
 		"its resource":     `"Action":["s3:GetObject","ec2:*"],"Resource":["@b/*","arn:aws:ec2:${ec2:Region}:*:instance/*"]`,
-		"an odd file name": `"Action":"s3:GetObject","Resource":["@b/a\u200e.txt","@b/\u041e\u0442/*","@b/x "]`,
+		"an odd file name": `"Action":"s3:GetObject","Resource":["@b/a\u200e.txt","@b/\u041e\u0442/*","@b/x ","@b/<a>:b","@b*:00"]`,
 	} {
 		if got := findIn(t, policy.Identity, `"Effect":"Deny",`+elements); got != nil {
 			t.Errorf("%s: %v", name, got)
@@ -69,6 +69,8 @@ func TestADeadEntryNeedsItsCorrection(t *testing.T) {
 		{inActions, `"s3:GetObjetc"`, `"s3:PutObject"`, `"s3:getobject"`},
 		{inResources, `"@b/"`, `"@b/x/*"`, `"@b/*"`},
 		{inResources, `"@b/${Folder}/*"`, `"@b/x/*"`, `"@b/*"`},
+		{inResources, `"@<bucket>/*"`, `"@b/*"`, `"*"`},
+		{inResources, `"@s3://b/*"`, `"@b/*"`, `"*"`},
 		{inResources, `"@b/x/* "`, `"@b/y/*"`, `"@b/x/*"`},
 		{inResources, `"@b/x/*\u200b"`, `"@b/y/*"`, `"@b/x/*"`},
 		{inResources, `"@my\u2013b/*"`, `"@b/*"`, `"@my-b/*"`},
@@ -94,6 +96,9 @@ func TestConditionsThatCannotMatchAreFound(t *testing.T) {
 		{`"StringEquals":{"s3:prefix":"secret/*"}`, true, false},
 		{`"StringNotEquals":{"s3:prefix":"public/*"}`, false, false},
 		{`"StringLike":{"s3:prefix":"${Folder}/*"}`, true, false},
+		{`"StringEquals":{"aws:SourceIp":"10.0.0.0/8"}`, true, false},
+		{`"StringEquals":{"aws:SourceIp":"10.0.0.1"}`, false, false},
+		{`"StringNotEquals":{"aws:SourceIp":"10.0.0.0/8"}`, false, false},
 		{`"StringEquals":{"aws:SourceVpc":"vpc-1"}`, true, false},
 		{`"StringEquals":{"aws:PrincipalTag/team\u00a0":"a"}`, true, true},
 		{`"StringEquals":{"aws:PrincipalTag/team":"a\u2009b"}`, true, false},

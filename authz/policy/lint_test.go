@@ -91,7 +91,8 @@ func TestLint(t *testing.T) {
 			`action-resource: statement 1, Action, line 1, column 65: "s3:GetObject" acts on an object, but no resource of this statement is of that type; add objects such as "arn:aws:s3:::reports/*"`,
 		}},
 		{"a bucket action on objects matches nothing", policy.Identity, in(deny(`["s3:ListBucket","s3:*"]`, objects)), []string{
-			`"s3:ListBucket" acts on a bucket, but no resource of this statement is of that type; add a bucket such as "arn:aws:s3:::reports"`,
+			`"s3:ListBucket" acts on a bucket, but no resource of this statement is of that type; remove the action, or add a bucket such as "arn:aws:s3:::reports"; ` +
+				`to deny listing only a folder, use another statement with a condition on s3:prefix`,
 			`redundant: statement 1, Action, line 1, column 65: "s3:ListBucket" is covered by "s3:*"`,
 		}},
 		{"a family of object actions on a bucket matches nothing", policy.Identity, in(allow(`"s3:GetObject*"`, bucket)), []string{`"s3:GetObject*" acts on an object`}},

@@ -37,7 +37,9 @@ func TestIdentitiesAsCodePageIsRun(t *testing.T) {
 	if len(commands) != 3 {
 		t.Errorf("%d commands: %q", len(commands), commands)
 	}
+	setName := regexp.MustCompile(`--set ("[^"]+"|\S+)`)
 	for _, c := range commands {
+		c[1] = setName.ReplaceAllString(c[1], "--set identities")
 		if !regexp.MustCompile(`(?m)^(exec|status \d) doorward ` + regexp.QuoteMeta(c[1]) + `$`).MatchString(script) {
 			t.Errorf("the script does not run doorward %s", c[1])
 		}

@@ -11,13 +11,12 @@ func TestTheConsoleEndsAccessAndSaysSo(t *testing.T) {
 
 	b.part("an administrator rotates her own secret key, sees it, and stays signed in", func(t *testing.T) {
 		b.visit("#/users/boss")
-		b.press("More")
 		b.press("Rotate the secret key")
 		b.press("Rotate")
 		b.revealed(n.store).has(t, "user/boss", "whoami")
 		b.press("I have saved it")
 		b.visit("#/groups")
-		b.see("No groups yet")
+		b.see("of-ann")
 	})
 	b.part("deleting a key revokes its sessions", func(t *testing.T) {
 		n.doorward(t, "user", "create", "app")
@@ -25,8 +24,8 @@ func TestTheConsoleEndsAccessAndSaysSo(t *testing.T) {
 		key.doorward(t, "sts", "assume-role")
 		n.has(t, "ASIA", "session", "list", "--user", "app")
 		b.visit("#/users/app/keys")
-		b.inRow(key.AccessKeyID, "More")
-		b.press("Delete")
+		b.run(`(await patiently("menu", () => document.querySelector("main tbody details.menu"))).open = true`)
+		b.inRow(key.AccessKeyID, "Delete")
 		b.see("The key and its sessions stop working")
 		b.press("Delete")
 		b.see("No access keys")
@@ -36,7 +35,6 @@ func TestTheConsoleEndsAccessAndSaysSo(t *testing.T) {
 		name := n.equip("ann").user
 		n.doorward(t, "user", "disable", name)
 		b.visit("#/users/" + name)
-		b.press("More")
 		b.press("Delete")
 		b.press("Delete")
 		b.see("Allow " + name + " to sign in again?")
