@@ -64,7 +64,7 @@ func TestAPlainUserFollowsEachHint(t *testing.T) {
 		admin.addUser(t, "dana", "--policy self-service")
 		key := admin.issue(t, "access-key create dana --expires 1d")
 		key.run(t, "whoami", "Ask an administrator for a new key.")
-		key.fail(t, "access-key rotate", "AccessDenied")
+		key.fail(t, "access-key rotate --expires never", "AccessDenied")
 	})
 	t.Run("a replacement has only the fixed expiration", func(t *testing.T) {
 		for _, flags := range []string{"", "--expires 5d", "--expires 90d"} {

@@ -1,11 +1,26 @@
 package console
 
-import "testing"
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"testing"
 
+	"github.com/doorward/doorward/e2e/stage"
+)
+
+// The archive has the data and the root key of `doorward dev`. Its bucket ledger has a Deny of s3:DeleteObject on the bucket's own ARN.
 func TestABucketPolicyIsShownWithItsDeadDeny(t *testing.T) {
-	s := start(t)
-	const dead = `{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":"*","Action":"s3:DeleteObject","Resource":"arn:aws:s3:::ledger"}]}`
-	s.doorward(t, "bucket", "policy", "put", "ledger", s.file(t, dead))
+	dir := t.TempDir()
+	stage.Unpack(t, "testdata/dead-deny-10b21ac0.tar.gz", dir)
+	s := start(t, "--data", filepath.Join(dir, "data"))
+	key, err := os.ReadFile(filepath.Join(dir, "root.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := json.Unmarshal(key, &s); err != nil {
+		t.Fatal(err)
+	}
 	b := open(t, s.Endpoint)
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)
 	b.see("Buckets")

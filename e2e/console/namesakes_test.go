@@ -283,7 +283,7 @@ func TestCommandsTellSSOUsersWithOneSessionNameApart(t *testing.T) {
 	n.wantStatus(ann, "console program script role", "lab/x", http.StatusBadRequest, http.StatusForbidden)
 	n.run("user disable", ann.user)
 	n.wantStatus(ann, "key", "lab/x", http.StatusForbidden)
-	n.run("user delete --cascade --yes", ann.user)
+	n.run("user delete --cascade --yes --allow-sign-in", ann.user)
 	n.wantStatus(bob, allKinds, "lab/x", http.StatusOK)
 	for p, works := range map[*ssoPerson]bool{ann: false, bob: true} {
 		if status, _ := n.call(sigv4.Credentials{}, sigv4.S3, "GET", p.link); status == http.StatusOK != works {

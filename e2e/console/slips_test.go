@@ -59,6 +59,9 @@ func TestNobodyGetsMoreThanTheFormSays(t *testing.T) {
 		b.run(`click([...(await patiently("key", () => [...document.querySelectorAll("tbody tr")].find((row) => row.innerText.includes(%s)))).querySelectorAll("button")].find((b) => b.innerText === "Rotate"))`, strings.Fields(expired)[0])
 		b.see("has expired")
 		b.press("Create a new key")
+		b.see("Expiration of the new key is required.")
+		b.fill("Expiration of the new key", time.Now().AddDate(0, 0, 7).Format(time.DateOnly))
+		b.press("Create a new key")
 		b.revealed(s)
 		b.press("I have saved it")
 		if keys := s.doorward(t, "access-key", "list", "alice"); !strings.Contains(keys, expired) {

@@ -148,6 +148,7 @@ func TestADaysWorkOnAStrictSite(t *testing.T) {
 	s.want(`as admin; doorward session list --user admin`, "role/job")
 
 	// The administrator rotates the own key, and continues with the new one.
+	s.run(`as admin; doorward access-key create admin -o json >key.json; mv key.json admin.json`)
 	s.run(`as admin; doorward access-key rotate --overlap 0s -o json >next.json`)
 	s.want(`as admin; doorward whoami 2>&1 || true`, "InvalidClientTokenId")
 	s.run(`mv next.json admin.json`)
