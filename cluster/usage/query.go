@@ -16,7 +16,7 @@ func (t *Table) Query(ctx context.Context, q iam.UsageOf) ([]iam.Usage, error) {
 			return nil, err
 		}
 		if !t.addOpenDay(sum, d, &q) {
-			if err := addDayFile(ofFiles, t.file(d), d, &q); err != nil {
+			if err := t.addDayFile(ofFiles, d, &q); err != nil {
 				return nil, err
 			}
 		}

@@ -133,11 +133,6 @@ func newIndexedDay(t *testing.T) indexedDay {
 	return indexedDay{table, path, index}
 }
 
-// values returns the header and the entries of an index. Its sums have no checksum, like the rows of the day's file.
-func values(index []byte) []byte {
-	return index[:8*(headerValues+entryValues*binary.BigEndian.Uint64(index[8*entryCount:]))]
-}
-
 // checkWithIndex queries each section with a replaced index.
 func (d indexedDay) checkWithIndex(t *testing.T, index []byte) {
 	t.Helper()
@@ -153,18 +148,17 @@ func (d indexedDay) checkWithIndex(t *testing.T, index []byte) {
 	}
 }
 
-func TestAnIndexWithADamagedValueIsRebuilt(t *testing.T) {
+func TestADamagedIndexChangesNoCount(t *testing.T) {
 	t.Parallel()
 	day := newIndexedDay(t)
-	for at := range values(day.index) {
+	for at := range day.index {
 		damaged := slices.Clone(day.index)
 		damaged[at] ^= 0x80 >> (at % 8)
 		day.checkWithIndex(t, damaged)
 	}
 }
 
-// Up to release 0.20, an index has no checksum, and ends at the size in its header.
-func TestAnIndexWithoutAChecksumIsRebuilt(t *testing.T) {
+func TestATruncatedIndexIsRebuilt(t *testing.T) {
 	t.Parallel()
 	day := newIndexedDay(t)
 	day.checkWithIndex(t, day.index[:binary.BigEndian.Uint64(day.index[8*indexSize:])])
@@ -182,15 +176,7 @@ func FuzzIndex(f *testing.F) {
 	f.Fuzz(func(t *testing.T, damage []byte, at int) {
 		day := newIndexedDay(t)
 		offset := int(uint(at) % uint(len(day.index)))
-		isChecked := offset+len(damage) <= len(values(day.index))
 		copy(day.index[offset:], damage)
-		if isChecked {
-			day.checkWithIndex(t, day.index)
-			return
-		}
-		if err := os.WriteFile(day.path, day.index, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		_, _ = day.table.Query(t.Context(), iam.UsageOf{From: (noon.Day() - 2).Time().Hour(), To: noon.Hour(), By: iam.ByBucket})
+		day.checkWithIndex(t, day.index)
 	})
 }

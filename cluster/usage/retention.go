@@ -43,6 +43,7 @@ func (t *Table) applyRetention(now iam.Time) (failed error) {
 			if err := t.rollUp(d, known); err != nil {
 				return errors.Join(failed, err)
 			}
+			t.ensureIndex(d)
 		}
 	}
 	if done == due {
