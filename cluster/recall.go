@@ -115,7 +115,8 @@ func (n *selfCheck) checkDataLoss(was lineage.Place) {
 	at, _ := n.feed.Head()
 	sum, known := n.feed.SumAt(was.Index)
 	isMissing := !known && was.Index > n.feed.Floor() // the log ends earlier, or an election has taken that index
-	if was.Epoch == n.past.Get().Epoch && (isMissing || known && sum.String() != was.Sum) {
+	differs := known && was.Sum != "" && sum.String() != was.Sum
+	if was.Epoch == n.past.Get().Epoch && (isMissing || differs) {
 		n.past.RecordLostChanges("node "+n.ID(), was.Index, at)
 	}
 }

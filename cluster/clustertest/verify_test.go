@@ -75,6 +75,24 @@ func TestADamagedLeaderExitsAndItsRestartRepairsIt(t *testing.T) {
 	}
 }
 
+func TestADamagedFollowerLosesNothing(t *testing.T) {
+	within(t, 3, WithHistory, func(t *testing.T, w *World) {
+		leader, follower := w.Leader(), w.Follower()
+		w.createEverywhere("ann")
+		follower.DamageUser("ann")
+		leader.DisableUser("ann")
+		follower.AwaitExit(35 * time.Second)
+		follower.Restart()
+		w.checkHealthy()
+		if follower.statusOf("ann") != iam.Inactive {
+			t.Error("the restart has not repaired the node")
+		}
+		if w.tellsLoss() {
+			t.Error("the status reports a loss")
+		}
+	})
+}
+
 // outvoteLeader damages both followers of three nodes alike, and returns the leader once it is out of service.
 func (w *World) outvoteLeader() *Node {
 	w.t.Helper()

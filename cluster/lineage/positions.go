@@ -66,3 +66,8 @@ func (h *History) SaveProgress(index iam.Index, sum string, members []raft.Membe
 		}
 	})
 }
+
+// ForgetSum removes the checksum from the saved progress, because it is that of a damaged state. The positions stay.
+func (h *History) ForgetSum() {
+	h.change(func(now *Place) { now.Sum = "" })
+}
