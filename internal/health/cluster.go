@@ -6,7 +6,7 @@ var (
 		Code: "no_leader", Component: Cluster, Severity: Outage, Readiness: StopsWrites, QuotesError: true, Alert: "DoorwardWithoutLeader",
 		Title:   "The cluster has no leader",
 		Summary: "Changes and sign-ins fail. S3 requests also fail after the maximum staleness.",
-		Remedy:  "Start the stopped nodes, or restore the network between them.",
+		Remedy:  "Start the stopped nodes, or restore the network between them. If their addresses have changed, list the new ones in peer.known.",
 		Command: "doorward cluster status",
 	})
 	WritesRejected = declare(Condition{
