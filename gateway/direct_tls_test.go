@@ -106,6 +106,28 @@ func TestAnUntrustedServerIsUnreachable(t *testing.T) {
 	}
 }
 
+func TestAServerThatEndsTheHandshakeIsUnreachable(t *testing.T) {
+	t.Parallel()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	go func() { // ends with the listener
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			conn.Close()
+		}
+	}()
+	gateway := front(t, nil, func(c *Config) { c.Backend = &url.URL{Scheme: "https", Host: listener.Addr().String()} })
+	as := user(t, "interrupted", everything)
+	for _, method := range []string{"GET", "PUT", "DELETE"} { // directly, and through net/http
+		status, text := send(t, request(t, as, method, gateway, "/bucket/k", sigv4.UnsignedPayload, nil))
+		if status != http.StatusServiceUnavailable || !strings.Contains(text, "cannot be reached") {
+			t.Errorf("%s: %d %s", method, status, text)
+		}
+	}
+}
+
 func TestASilentServerEndsTheHandshake(t *testing.T) {
 	t.Parallel()
 	s := script(t, "https")
