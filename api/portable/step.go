@@ -103,11 +103,12 @@ type Index struct {
 	groups   map[string]*Group
 	users    map[string]*User
 	roles    map[string]*Role
+	accounts map[string][]ServiceAccount // by parent, in the document's order, and without their policies
 }
 
 // Index returns the index of a document, which must not be changed afterwards.
 func (d *Document) Index() *Index {
-	x := &Index{map[string]*Policy{}, map[string]*Group{}, map[string]*User{}, map[string]*Role{}}
+	x := &Index{map[string]*Policy{}, map[string]*Group{}, map[string]*User{}, map[string]*Role{}, map[string][]ServiceAccount{}}
 	for i := range d.Policies {
 		p := &d.Policies[i]
 		x.policies[iam.Fold(p.Name)], x.policies[iam.Fold(p.Ref())] = p, p
@@ -120,6 +121,10 @@ func (d *Document) Index() *Index {
 	}
 	for i := range d.Roles {
 		x.roles[iam.Fold(d.Roles[i].Name)] = &d.Roles[i]
+	}
+	for _, s := range d.ServiceAccounts {
+		parent := iam.Fold(s.Parent)
+		x.accounts[parent] = append(x.accounts[parent], ServiceAccount{ID: s.ID, Secret: s.Secret, Parent: s.Parent})
 	}
 	return x
 }
@@ -151,6 +156,7 @@ func (x *Index) Given(step *Document) *Document {
 	}
 	for _, s := range step.ServiceAccounts {
 		n.userNamed(s.Parent)
+		n.accountsBefore(&s)
 	}
 	if n.Len() == 0 {
 		return nil
@@ -163,7 +169,19 @@ func (x *Index) Given(step *Document) *Document {
 type needed struct {
 	Document
 	index *Index
-	seen  map[any]bool // pointers into the whole document
+	seen  map[any]bool // pointers into the whole document, and the names of parents
+}
+
+// accountsBefore adds the service accounts of earlier steps that count towards the limit of a service account's user.
+func (n *needed) accountsBefore(s *ServiceAccount) {
+	parent := iam.Fold(s.Parent)
+	if n.seen[parent] {
+		return
+	}
+	n.seen[parent] = true
+	all := n.index.accounts[parent]
+	first := slices.IndexFunc(all, func(other ServiceAccount) bool { return other.ID == s.ID })
+	n.ServiceAccounts = append(n.ServiceAccounts, all[:max(first, 0)]...)
 }
 
 func (n *needed) policies(refs ...string) {
