@@ -90,6 +90,14 @@ var deviations = map[string][]string{
 	`what a role allows is told only to who proves that it trusts them`: {
 		"IAMAssumeRoleWithWebIdentity_duration_exceeds_role_max",
 	},
+	`a token that no provider has signed does not show whether a role exists`: {
+		"IAMAccessControl_TrustPolicyExplicitDenyStatement",
+		"IAMAccessControl_TrustPolicyNonFederatedPrincipalsIgnored",
+		"IAMAssumeRoleWithWebIdentity_explicit_deny",
+		"IAMAssumeRoleWithWebIdentity_no_matching_principal",
+		"IAMAssumeRoleWithWebIdentity_nonexistent_role",
+		"IAMAssumeRoleWithWebIdentity_role_arn_path_mismatch",
+	},
 	`a provider that cannot be reached is answered with the reason`: {
 		"IAMCreateOpenIDConnectProvider_thumbprint_autofetch_communication_error",
 	},

@@ -95,7 +95,4 @@ var knownDisclosures = map[string]string{
 	"S3 CreateBucket":           "/bucket-" + otherAccount,
 	"PATCH /v1/users/{name}":    `"new_name"`,
 	"POST /v1/service-accounts": `"access_key_id"`,
-
-	// A role that trusts an identity provider rejects a token with another error code than a role that does not exist.
-	"AssumeRoleWithWebIdentity": ":" + otherAccount + ":role/",
 }

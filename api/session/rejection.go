@@ -19,6 +19,18 @@ const (
 	maxLoggedRejections  = 20
 )
 
+// concealRole replaces a denial by the error for a missing role, unless a provider of the role's account has signed the token.
+func concealRole(c *call.Call, role *iam.Role, id webIdentity, rejection error) error {
+	p, ok := c.View.Provider(role.Account, id.issuer)
+	if !ok || p.Pending || !errors.Is(rejection, &iam.Error{Code: iam.AccessDenied}) {
+		return rejection
+	}
+	if c.Node.Identity.VerifySignature(c.Context, id.token, idp.IssuerOf(p), c.Now.Go()) != nil {
+		return errClaims
+	}
+	return rejection
+}
+
 // reportRejection audits and logs a rejected token, if a provider of the role's account has signed it. Only the node's log has the
 // reason, because the reason can quote the trust policy.
 func reportRejection(c *call.Call, id webIdentity, rejection error) {
