@@ -47,9 +47,15 @@ func TestADenialThatDependsOnTheConnectionNamesTheKey(t *testing.T) {
 		isOfficeOnly  bool
 		context, want string
 	}{
-		"an Allow needs the address":            {policies: []string{allowReadsIf(inOffice)}, want: "NEED [aws:SourceIp]"},
-		"an Allow needs TLS":                    {policies: []string{allowReadsIf(`{"Bool":{"aws:SecureTransport":"true"}}`)}, want: "NEED [aws:SecureTransport]"},
-		"an Allow needs a version of TLS":       {policies: []string{allowReadsIf(`{"NumericGreaterThan":{"s3:TlsVersion":"1.2"}}`)}, want: "NEED [s3:TlsVersion]"},
+		"an Allow needs the address":      {policies: []string{allowReadsIf(inOffice)}, want: "NEED [aws:SourceIp]"},
+		"an Allow needs TLS":              {policies: []string{allowReadsIf(`{"Bool":{"aws:SecureTransport":"true"}}`)}, want: "NEED [aws:SecureTransport]"},
+		"an Allow needs a version of TLS": {policies: []string{allowReadsIf(`{"NumericGreaterThan":{"s3:TlsVersion":"1.2"}}`)}, want: "NEED [s3:TlsVersion]"},
+		"a request without TLS has no version": {
+			policies: []string{allowReadsIf(`{"NumericGreaterThan":{"s3:TlsVersion":"1.2"}}`)}, context: `"aws:securetransport":["false"]`, want: "DENY identity",
+		},
+		"a request with TLS has a version": {
+			policies: []string{allowReadsIf(`{"NumericGreaterThan":{"s3:TlsVersion":"1.2"}}`)}, context: `"aws:SecureTransport":["true"]`, want: "NEED [s3:TlsVersion]",
+		},
 		"a Deny exempts the office":             {policies: []string{reads}, isOfficeOnly: true, want: "NEED [aws:SourceIp]"},
 		"the office's address is given":         {policies: []string{reads}, isOfficeOnly: true, context: `"aws:SourceIp":["203.0.113.7"]`, want: "ALLOW identity"},
 		"another address is given":              {policies: []string{reads}, isOfficeOnly: true, context: `"aws:sourceip":["192.0.2.1"]`, want: "DENY service-control"},
