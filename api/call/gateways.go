@@ -8,11 +8,16 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// FindSidecars returns the sidecars with a gateway that reports this [iam.GatewayStatus.Backend]. It queries the other nodes.
-func (c *Request) FindSidecars(backend string) (found []nodeapi.Sidecar) {
+// ListSidecars returns the sidecars of all nodes. It queries the other nodes.
+func (c *Request) ListSidecars() []nodeapi.Sidecar {
 	ctx, cancel := context.WithTimeout(c.Context, FenceTime)
 	defer cancel()
-	for _, s := range c.Node.Sidecars.Sidecars(ctx).Sidecars {
+	return c.Node.Sidecars.Sidecars(ctx).Sidecars
+}
+
+// FindSidecars returns the sidecars with a gateway that reports this [iam.GatewayStatus.Backend].
+func (c *Request) FindSidecars(backend string) (found []nodeapi.Sidecar) {
+	for _, s := range c.ListSidecars() {
 		if slices.ContainsFunc(s.Status.Gateways, func(g iam.GatewayStatus) bool { return g.Backend == backend }) {
 			found = append(found, s)
 		}

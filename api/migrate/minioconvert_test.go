@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -138,6 +139,15 @@ func TestAConversionReportsNoPositionInItsOwnOutput(t *testing.T) {
 }
 
 // An empty policy would give a service account every permission of its user.
+func TestAConversionDropsThePrincipal(t *testing.T) {
+	const file = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow",%s"Action":["s3:PutObject"],"Resource":["arn:aws:s3:::photos/*"]}]}`
+	want, _, _ := ConvertMinIO(fmt.Appendf(nil, file, ""), policy.Identity)
+	got, notes, err := ConvertMinIO(fmt.Appendf(nil, file, `"Principal":{"AWS":["*"]},`), policy.Identity)
+	if err != nil || got != want || !strings.Contains(strings.Join(notes, ""), "the Principal of statement 1 is dropped") {
+		t.Errorf("got %s, %q, %v; want %s", got, notes, err, want)
+	}
+}
+
 func TestAnEmptyConversionIsAnError(t *testing.T) {
 	for _, file := range []string{`{}`, `null`, documentOf(), documentOf(`{"Effect":"Allow","Action":["admin:Prometheus"]}`)} {
 		for _, kind := range []policy.Kind{policy.Identity, policy.Session} {

@@ -25,6 +25,8 @@ type Doorward interface {
 	View() *state.View
 	// Buckets returns the account's buckets that are visible to the caller, each with the allowed subset of actions.
 	Buckets(actions []string) ([]Bucket, error)
+	// FiltersBucketLists reports whether S3 requests pass a gateway, which lists only the buckets that the caller can access.
+	FiltersBucketLists() bool
 	// Caller returns the principal that signed the request, and its account.
 	Caller() (iam.ARN, iam.AccountID)
 }
