@@ -10,6 +10,12 @@ import (
 	"github.com/doorward/doorward/internal/tier"
 )
 
+func TestSystemdDoesNotRestartANodeThatHasLeft(t *testing.T) {
+	if unit := read(t, "../../deploy/systemd/doorward.service"); !strings.Contains(unit, "\nRestartPreventExitStatus=5\n") { // as in testdata/cluster.txt
+		t.Errorf("the unit is\n%s", unit)
+	}
+}
+
 // TestUnitsAreCleanForSystemd has systemd read the units of deploy/systemd, with this
 // program in the place of the installed one.
 func TestUnitsAreCleanForSystemd(t *testing.T) {
