@@ -66,7 +66,7 @@ func deny(rest string) string { return `{"Effect":"Deny",` + rest + `}` }
 var changes = []string{
 	deny(`"Action":"s3:*","Resource":"*","Condition":{"StringEquals":{"s3:RequestObjectTag/class":"secret"}}`),
 	deny(`"Action":"s3:*","Resource":"arn:aws:s3:::unused/*"`),
-	deny(`"Action":"s3:GetObject","Resource":"*","Condition":{"StringEquals":{"s3:RequestObjectTag/class":"secret"}}`),
+	deny(`"Action":"s3:GetObject","Resource":"*","Condition":{"StringEquals":{"aws:Referer":"https://example.com/"}}`),
 	deny(`"Action":"s3:GetObject","Resource":"arn:aws:s3:::files/open/*"`),
 	deny(`"Action":"s3:ListBucket","Resource":"*","Condition":{"StringLike":{"s3:prefix":"open/*"}}`),
 	deny(`"Action":"s3:DeleteObject","Resource":"*","Condition":{"StringNotEquals":{"s3:authType":"REST-HEADER"}}`),
