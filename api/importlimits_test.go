@@ -54,12 +54,19 @@ func TestARaisedLimitAppliesToEveryStep(t *testing.T) {
 func TestAnItemAboveTheHighestLimitRaisesNone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	d := portable.Document{Policies: []portable.Policy{policyOfSize("huge", 30000)}, Users: []portable.User{{Name: "ann"}, {Name: "joiner"}}}
+	d := portable.Document{Policies: []portable.Policy{policyOfSize("huge", 30000)}, Users: []portable.User{{Name: "ann"}, {Name: "joiner"}, {Name: "holder"}, {Name: "signer"}}}
 	for n := range 101 {
 		d.Groups = append(d.Groups, portable.Group{Name: fmt.Sprint("group", n)})
 		d.Users[1].Groups = append(d.Users[1].Groups, fmt.Sprint("group", n))
+		d.Policies = append(d.Policies, policyOfSize(fmt.Sprint("small", n), 40))
+		d.Users[2].Policies = append(d.Users[2].Policies, fmt.Sprint("small", n))
+		d.Users[3].Keys = append(d.Users[3].Keys, portable.Key{ID: fmt.Sprintf("KEY%06d", n), Secret: "Correct-Horse-7"})
 	}
-	if rejected, limits := w.importInSteps(d, true); !slices.Equal(rejected, []string{"huge", "joiner"}) || len(limits) > 0 {
+	many := append([]string{"huge"}, d.Users[2].Policies[:20]...)
+	d.Groups = append(d.Groups, portable.Group{Name: "dependent", Policies: many})
+	d.Users = append(d.Users, portable.User{Name: "hal", Policies: many}, portable.User{Name: "member", Groups: []string{"dependent"}, Policies: many[1:]})
+	want := []string{"huge", "dependent", "joiner", "holder", "signer", "hal", "member"}
+	if rejected, limits := w.importInSteps(d, true); !slices.Equal(rejected, want) || len(limits) > 0 {
 		t.Errorf("rejected: %v, raised: %v", rejected, limits)
 	}
 	w.must(w.root, "GetUser", "UserName", "ann")
@@ -76,5 +83,39 @@ func TestServiceAccountsAreCountedAcrossSteps(t *testing.T) {
 		if got := w.store.View().Held(account).ServiceAccounts; got != want || len(rejected) != 130-want || !slices.Equal(limits, []string{"service_accounts"}) {
 			t.Errorf("raising is %t: %d imported, %d rejected, limits %v", raises, got, len(rejected), limits)
 		}
+	}
+}
+
+func TestARepeatedImportRaisesNothing(t *testing.T) {
+	t.Parallel()
+	w, d := newWorld(t), portable.Document{Users: []portable.User{{Name: "owner"}}}
+	for n := range 100 {
+		d.ServiceAccounts = append(d.ServiceAccounts, portable.ServiceAccount{ID: fmt.Sprintf("APP%06d", n), Secret: "Correct-Horse-7", Parent: "owner"})
+	}
+	for range 2 {
+		if rejected, limits := w.importInSteps(d, true); len(rejected)+len(limits) > 0 {
+			t.Errorf("rejected: %v, raised: %v", rejected, limits)
+		}
+	}
+}
+
+func TestALimitCountsWhatAnIdentityAlreadyHas(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	for first := 0; first <= 4; first += 4 { // the second document repeats four names, and adds four
+		var d portable.Document
+		var names []string
+		for n := range 8 {
+			names = append(names, fmt.Sprint("n", first+n))
+			d.Policies = append(d.Policies, policyOfSize(names[n], 40))
+			d.Groups = append(d.Groups, portable.Group{Name: names[n]})
+		}
+		d.Users = []portable.User{{Name: "ann", Groups: names, Policies: names}}
+		if rejected, _ := w.importInSteps(d, true); len(rejected) > 0 {
+			t.Errorf("rejected: %v", rejected)
+		}
+	}
+	if s := w.store.View().Settings(); s.GroupsPerUser != 12 || s.AttachedPolicies != 12 {
+		t.Errorf("the settings are %+v", s)
 	}
 }

@@ -113,3 +113,14 @@ func TestAnotherNodeLearnsOfDamageWithTheNextExchange(t *testing.T) {
 		t.Errorf("the other node has the gaps %v", gaps)
 	}
 }
+
+func TestAFileOfAnotherSizeGetsANewIndex(t *testing.T) {
+	t.Parallel()
+	c := newClosedDay(t)
+	index, err := os.ReadFile(indexPath(c.table.file(c.day)))
+	c.must(err)
+	first := c.day.Time().Hour()
+	c.must(c.table.write(c.day, []iam.Usage{row(first, "1", 100), row(first, "2", 100), row(first, "3", 100)}))
+	c.must(os.WriteFile(indexPath(c.table.file(c.day)), index, 0o600)) // as a build leaves it that knows no checksums
+	c.check(3)
+}
