@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/freeport"
@@ -27,8 +28,9 @@ type frontend struct {
 func (s *site) startGateway(t *testing.T, flags ...string) frontend {
 	at, err := freeport.Addresses(2)
 	must(t, err)
-	startListener(t, at[0], program(t, "doorward"), append([]string{"gateway", "--listen", at[0], "--http", at[1], "--store", s.dev.Endpoint,
-		"--sidecar-socket", filepath.Join(s.dev.Data, "sidecar.sock"), "--state", t.TempDir()}, flags...)...)
+	args := append([]string{"gateway", "--listen", at[0], "--http", at[1], "--store", s.dev.Endpoint,
+		"--sidecar-socket", filepath.Join(s.dev.Data, "sidecar.sock"), "--state", t.TempDir()}, flags...)
+	startListener(t, at[0], program(t, "doorward"), process.KeepLast(args, "--state", "--new-buckets")...)
 	return frontend{endpoint{"http://" + at[0], s.gateway.key}, "http://" + at[1]}
 }
 

@@ -81,7 +81,7 @@ func TestAnLDAPUserFindsHerOwnDenials(t *testing.T) {
 	for want, got := range map[string]string{
 		"no policy of the LDAP user allows": listed,
 		string(app.key.AccessKeyID):         listed,
-		"ALLOW":                             s.doorward(t, session, "explain", "--user", "alice", "--action", "s3:GetObject", "--resource", "scratch/a"),
+		"ALLOW":                             s.doorward(t, session, "explain", "--action", "s3:GetObject", "--resource", "scratch/a"),
 		"DENY":                              s.doorward(t, app, "denied", "--explain", own.Requests[0].ID),
 	} {
 		if !strings.Contains(got, want) {
