@@ -71,6 +71,12 @@ func (r choice) statement() statement {
 	if r.IntN(2) == 0 {
 		s.condition(r)
 	}
+	isForBucket := func(arn string) bool {
+		return !strings.Contains(arn, "/") || strings.HasSuffix(arn, "/*") && strings.Count(arn, "/") == 1
+	}
+	if s.Effect == "Deny" && slices.Contains(s.Action, "s3:ListBucket") && !slices.ContainsFunc(s.Resource, isForBucket) {
+		s.Resource = append(s.Resource, "arn:aws:s3:::"+buckets[0]) // the import rejects a Deny that cannot match
+	}
 	return s
 }
 
