@@ -45,6 +45,7 @@ func TestUsualGuardrailsAreAccepted(t *testing.T) {
 		"a literal star":   uploads + `"Condition":{"StringEquals":{"s3:if-none-match":"*"}}`,
 		"an escaped star":  `"Action":"s3:ListBucket","Resource":"@b","Condition":{"StringEquals":{"s3:prefix":"a${*}"}}`,
 		"MinIO's actions":  `"Action":["s3:DeleteBucket","s3:ForceDeleteBucket","s3:ListenBucketNotification"],"Resource":"@b"`,
+		"a bucket's tags":  `"Action":"s3:ListBucketMultipartUploads","Resource":"@b","Condition":{"StringEquals":{"aws:ResourceTag/class":"secret"}}`,
 		"another service":  `"Action":"ec2:RunInstances","Resource":"*","Condition":{"StringEquals":{"aws:SourceVpc":"vpc-1","aws:RequestTag/a":"b*\u00a0"}}`,
 		"its resource":     `"Action":["s3:GetObject","ec2:*"],"Resource":["@b/*","arn:aws:ec2:${ec2:Region}:*:instance/*"]`,
 		"an odd file name": `"Action":"s3:GetObject","Resource":["@b/a\u200e.txt","@b/\u041e\u0442/*","@b/x ","@b/<a>:b","@b*:00"]`,
