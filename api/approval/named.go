@@ -27,6 +27,9 @@ func SetApprovers(c *call.Call, in *v1.Approvers) (*v1.Done, error) {
 			if err != nil {
 				return nil, err
 			}
+			if g, _ := c.View.Group(a.Account, name); some.kind == iam.KindGroup && g.DN != "" {
+				return nil, iam.Errorf(iam.InvalidInput, "The LDAP entry %s cannot be an approver. Name its users, or a local group with them.", g.DN)
+			}
 			a.Who = append(a.Who, e.ID())
 		}
 	}

@@ -74,6 +74,9 @@ func attachToMapping(c *call.Call, g *iam.Group, policy iam.ARN) error {
 				"Detach them with `doorward ldap detach`, and attach this policy again.", g.DN, entry.DN)
 		}
 	}
+	if err := checkReach(entry); err != nil {
+		return err
+	}
 	switch conflict := CheckBinding(c.View, g, entry); {
 	case conflict == nil:
 		return c.Propose(iam.AttachPolicy{To: g.Ref(), Policy: policy})

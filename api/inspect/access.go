@@ -52,6 +52,10 @@ func ListAccess(c *call.Call) (*v1.Access, error) {
 		}
 		answer.Principals = append(answer.Principals, x.Accessor)
 	}
+	for i := range answer.Principals {
+		p := &answer.Principals[i]
+		p.Access = withFilePermissions(c, entity.BucketOf(a.resource), p.Access)
+	}
 	return answer, nil
 }
 

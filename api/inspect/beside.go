@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/access"
 	"github.com/doorward/doorward/iam"
@@ -18,7 +19,7 @@ func UserAccess(c *call.Call, user iam.Ref, resource string) (map[string]v1.Reac
 	if err != nil {
 		return nil, err
 	}
-	return describeAccess(a.answer(user)), nil
+	return withFilePermissions(c, entity.BucketOf(a.resource), describeAccess(a.answer(user))), nil
 }
 
 // OthersWithAccess returns the users, groups and roles, except user, that have all the given kinds of access to a whole bucket

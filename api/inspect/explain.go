@@ -76,6 +76,7 @@ func Explain(c *call.Call, in *v1.Question) (*v1.Explanation, error) {
 	if x.By != nil {
 		x.PolicyType = policyTypes[x.Decision.Layer]
 	}
+	noteFilePermissions(c, x)
 	return x, nil
 }
 

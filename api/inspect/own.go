@@ -28,6 +28,7 @@ func GetCallerAccess(c *call.Call) (*v1.CallerAccess, error) {
 		return nil, iam.Errorf(iam.InvalidInput, "The resource %w; name a bucket, such as s3://photos or s3://photos/2026/.", err)
 	}
 	answer := &v1.CallerAccess{Resource: resource, Access: describeAccess(reaches), Named: []string{}}
+	answer.Access = withFilePermissions(c, entity.BucketOf(resource), answer.Access)
 	for _, name := range listNamedPaths(c, reader, strings.TrimPrefix(resource, "arn:aws:s3:::")) {
 		if err := c.HTTP.Context().Err(); err != nil {
 			return nil, err // the client has disconnected

@@ -29,6 +29,7 @@ func ExplainCaller(c *call.Call, in *v1.Inquiry) (*v1.Explanation, error) {
 	}
 	x := answerTo(c, c.Caller.Identity, in)
 	reconsiderConnection(c, x, c.Caller.Identity, in)
+	noteFilePermissions(c, x)
 	x.Credential = entity.DescribeCredential(c, c.Caller.Identity)
 	for i := range x.Layers {
 		if l := &x.Layers[i]; l.Layer == authz.ResourceLayer.String() {

@@ -103,6 +103,12 @@ func listReviewRows(c *call.Call, ref iam.Ref) (rows []reviewRow) {
 	}
 	for i := range rows {
 		rows[i].Status = u.Status.String()
+		switch {
+		case u.DN != "" && rows[i].Has == "policy":
+			rows[i].Via = "LDAP directory"
+		case u.Role != "" && rows[i].Has == "group":
+			rows[i].Via = "identity provider"
+		}
 	}
 	return rows
 }
@@ -129,6 +135,9 @@ func fillGrantors(c *call.Call, rows []reviewRow) {
 	var keys []string
 	for i := range rows {
 		r := &rows[i]
+		if r.Via != "" { // the records name the user who has signed in
+			continue
+		}
 		if g, known := c.View.Grantor(r.holder.Account, r.grantKey); known {
 			r.Since, r.By = g.Since.Go().UTC().Format(time.RFC3339Nano), g.By
 		} else {

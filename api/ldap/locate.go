@@ -13,10 +13,20 @@ import (
 
 // Entry identifies a user or group.
 type Entry struct {
-	DN        string // as the directory writes it
-	UUID      string // entryUUID, objectGUID in hexadecimal, or ipaUniqueID; empty if the directory returns none
-	IsOutside bool   // it is below neither the user base nor the group base, so no login finds it
-	IsUser    bool   // it is below the user base, and is not known to be a group
+	DN     string // as the directory writes it
+	UUID   string // entryUUID, objectGUID in hexadecimal, or ipaUniqueID; empty if the directory returns none
+	IsUser bool   // it is below a user base, and is not known to be a group
+	// ReachesNoUser means that no sign-in can find the entry, either as a user or as a group.
+	ReachesNoUser bool
+}
+
+// CheckReach returns an error with the remedy if the policies of the entry would apply to no user.
+func (e Entry) CheckReach() error {
+	if !e.ReachesNoUser {
+		return nil
+	}
+	return fmt.Errorf("the policies of %s apply to no user, because it is neither a user below ldap.user_base "+
+		"nor a group below ldap.group_base that ldap.group_filter selects", e.DN)
 }
 
 // Locate finds an entry by its UUID, which may be empty, or else by its DN. The error is, or wraps, [ErrNoEntry] or [ErrUnreachable].
@@ -49,16 +59,24 @@ func (d *Directory) entry(conn *ldap.Conn, dn string) (Entry, error) {
 }
 
 func (d *Directory) findOne(conn *ldap.Conn, base string, scope int, filter string) (Entry, error) {
-	found, err := d.searchIn(conn, base, scope, filter, 1, append([]string{"objectClass"}, idAttributes...))
-	switch {
-	case err == nil && len(found) == 1:
-		dn := found[0].DN
-		mayBeUser := isBelow(dn, d.config.UserBase)
-		return Entry{DN: dn, UUID: uuidOf(found[0]), IsOutside: !mayBeUser && !isBelow(dn, d.config.GroupBase), IsUser: mayBeUser && !isGroup(found[0])}, nil
-	case err == nil || ldap.IsErrorWithCode(err, ldap.LDAPResultNoSuchObject):
+	attributes := append([]string{"objectClass", securityID, d.config.NameAttribute}, idAttributes...)
+	found, err := d.searchIn(conn, base, scope, filter, 1, attributes)
+	if err == nil && len(found) != 1 || ldap.IsErrorWithCode(err, ldap.LDAPResultNoSuchObject) {
 		return Entry{}, ErrNoEntry
 	}
-	return Entry{}, fmt.Errorf("%w: %w", ErrUnreachable, err)
+	if err != nil {
+		return Entry{}, fmt.Errorf("%w: %w", ErrUnreachable, err)
+	}
+	entry := Entry{DN: found[0].DN, UUID: uuidOf(found[0]), IsUser: d.users.contain(found[0].DN) && !isGroup(found[0])}
+	if entry.IsUser && found[0].GetEqualFoldAttributeValue(d.config.NameAttribute) != "" {
+		return entry, nil
+	}
+	isFound, err := d.canHaveMembers(conn, found[0])
+	if err != nil {
+		return Entry{}, fmt.Errorf("%w: %w", ErrUnreachable, err)
+	}
+	entry.ReachesNoUser = !isFound
+	return entry, nil
 }
 
 // isGroup reports whether an entry has a class such as groupOfNames or posixGroup, and none such as inetOrgPerson or posixAccount. The
@@ -66,10 +84,6 @@ func (d *Directory) findOne(conn *ldap.Conn, base string, scope int, filter stri
 func isGroup(entry *ldap.Entry) bool {
 	classes := strings.ToLower(strings.Join(entry.GetEqualFoldAttributeValues("objectClass"), " "))
 	return strings.Contains(classes, "group") && !strings.Contains(classes, "person") && !strings.Contains(classes, "account")
-}
-
-func isBelow(dn, base string) bool {
-	return base != "" && strings.HasSuffix(","+Folded(dn), ","+Folded(base))
 }
 
 // domainOf returns the trailing dc components of a valid DN, or its last component if it has none.

@@ -132,6 +132,9 @@ func (d *Directory) bindLookup(conn *ldap.Conn, s server) error {
 			return fmt.Errorf("%w: %w", ErrUnreachable, err)
 		}
 	}
+	if d.config.LookupDN == "" { // a new connection is anonymous
+		return nil
+	}
 	err := conn.Bind(d.config.LookupDN, d.config.LookupPassword)
 	if ldap.IsErrorWithCode(err, ldap.LDAPResultInvalidCredentials) {
 		return fmt.Errorf("%w: bind as the lookup account: %w", ErrLookupRejected, err)

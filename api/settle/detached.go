@@ -8,14 +8,14 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// Unmapped removes a policy that no LDAP entry has any more from the LDAP users of an account. It first revokes the sessions of their
-// keys, so that a crash leaves the difference for the next directory check.
+// Unmapped removes a policy that no LDAP entry has any more from the LDAP users of an account. It first revokes the role sessions of
+// their keys, so that a crash leaves the difference for the next directory check.
 func Unmapped(v *state.View, account iam.AccountID, policy iam.ARN) []Step {
 	var narrowed Holders
 	var users []iam.Ref
 	for ref := range v.AttachedTo(policy, account) {
 		if u := ancestry.UserOf(v, ref); u != nil && u.DN != "" {
-			narrowed.AddKeysOf(u)
+			narrowed.AddRoleSessionsOf(u)
 			users = append(users, ref)
 		}
 	}

@@ -99,6 +99,9 @@ type Reach struct {
 	Expires    string               `json:"expires,omitempty"` // when the policy of AllowedBy stops allowing access
 }
 
+// FilePermissions is among the [Reach.Conditions] on a shared file system. It completes a sentence after "if".
+const FilePermissions = "the file permissions allow it"
+
 // Access is a page of the principals that can access a resource.
 type Access struct {
 	Resource   string     `json:"resource"`
@@ -172,6 +175,8 @@ type Explanation struct {
 	PolicyType string `json:"policy_type,omitempty"`
 	// MissingContext lists the condition keys of the policies that had no value. Only [Explain] sets it.
 	MissingContext []string `json:"missing_context,omitempty"`
+	// NeedsFilePermissions is set if the bucket is on a shared file system, which must allow the request too.
+	NeedsFilePermissions bool `json:"needs_file_permissions,omitempty"`
 	// Credential is the access key that was evaluated. It is nil for a user, group or role.
 	Credential *Credential `json:"credential,omitempty"`
 }
@@ -247,6 +252,7 @@ type Held struct {
 	ARN      iam.ARN `json:"arn,omitempty"`    // of a managed policy
 	Since    string  `json:"since,omitempty"`  // when and by whom it was granted, if known
 	By       iam.ARN `json:"by,omitempty"`
+	Via      string  `json:"via,omitempty"` // LDAP directory or identity provider, for access that a sign-in copies from a mapping
 	Expires  string  `json:"expires,omitempty"`
 	LastUsed string  `json:"last_used,omitempty"` // the day on which the holder, or a member of the group, used an action that this allows
 }

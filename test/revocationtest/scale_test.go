@@ -89,6 +89,8 @@ type generation struct {
 
 func (generation) Check(context.Context, ...string) ([]string, error) { return nil, nil }
 
+func (generation) Mapping() map[string][]string { return nil }
+
 func (g generation) Find(_ context.Context, name string) (ldap.Person, error) {
 	id := fmt.Sprint(g.number, "-", name)
 	return ldap.Person{DN: userDN(name), Name: name, UUID: id, IDs: []string{id}, Policies: []string{"reader"}}, nil

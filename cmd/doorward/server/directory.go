@@ -166,6 +166,9 @@ func reviewMapping(d nodeapi.Directory, log *slog.Logger) {
 // lookupPassword is the first line of a file, or of a variable whose name the
 // settings say: a password is no setting itself.
 func lookupPassword(s *config.LDAP) (string, error) {
+	if s.IsAnonymous() {
+		return "", nil
+	}
 	if s.PasswordEnv != "" {
 		if password := os.Getenv(s.PasswordEnv); password != "" {
 			return password, nil
