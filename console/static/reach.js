@@ -11,6 +11,7 @@ import { button, element, link, listed, tell, when } from "./view.js";
 export const ways = { read: "Read", write: "Upload", delete: "Delete", administer: "Manage" };
 const doing = { read: "read", write: "upload", delete: "delete", administer: "manage" };
 const actions = { read: "s3:GetObject", write: "s3:PutObject", delete: "s3:DeleteObject", administer: "s3:PutBucketPolicy" };
+const filePermissions = "the file permissions allow it"; // a condition of the store
 
 export const reaches = (access, way) => !!access[way] && access[way].reach !== "no";
 const names = (some) => listed(Object.keys(ways).filter((way) => some.includes(way)).map((way) => doing[way]));
@@ -23,7 +24,7 @@ export const marks = (access, place, whose, sources = []) => Object.keys(ways).m
   const { reach = "no", conditions = [] } = access[way] || {}, kind = reach === "all" ? "" : reach === "no" ? "no" : "part";
   const conditional = conditions.join() === "aws:CurrentTime" ? "temporary" : "conditional";
   const limit = { part: "partial", conditional }[reach];
-  const text = ways[way] + (limit ? ` (${limit})` : "");
+  const text = ways[way] + (limit ? ` (${limit}${conditions.includes(filePermissions) ? ", if " + filePermissions : ""})` : "");
   const word = limit && element("small", { "aria-hidden": "true" }, limit); // for wide screens, which hide the text
   if (kind === "no" || !whose) return element("span", { class: "can " + kind, title: kind === "no" ? "Cannot " + doing[way] : text }, icon(kind === "no" ? "part" : "check"), element("span", {}, kind === "no" ? "No" : text), word);
   const made = button("", () => explain(way, access[way], within(way, place, sources), whose), "can " + kind);

@@ -74,6 +74,15 @@ func accessOf(fd int) (*access, error) {
 	if err := unix.Fstat(fd, &stat); err != nil || !isFile(&stat) {
 		return nil, err
 	}
+	return readAnyAccess(fd)
+}
+
+// readAnyAccess is [accessOf] for a file or a folder.
+func readAnyAccess(fd int) (*access, error) {
+	var stat unix.Stat_t
+	if err := unix.Fstat(fd, &stat); err != nil {
+		return nil, err
+	}
 	a := &access{uid: stat.Uid, gid: stat.Gid, acl: aclOfMode(stat.Mode)}
 	data, err := readACL(fd, aclAttribute)
 	if err != nil {
@@ -259,10 +268,14 @@ func parseACL(data []byte) (acl, error) {
 	return entries, nil
 }
 
+// sorted returns the entries in the kernel's order.
+func (l acl) sorted() []grantee {
+	return slices.SortedFunc(maps.Keys(l), func(a, b grantee) int { return cmp.Or(cmp.Compare(a.tag, b.tag), cmp.Compare(a.id, b.id)) })
+}
+
 func (l acl) encode() []byte {
-	order := func(a, b grantee) int { return cmp.Or(cmp.Compare(a.tag, b.tag), cmp.Compare(a.id, b.id)) }
 	data := binary.LittleEndian.AppendUint32(nil, aclVersion)
-	for _, g := range slices.SortedFunc(maps.Keys(l), order) {
+	for _, g := range l.sorted() {
 		data = binary.LittleEndian.AppendUint16(data, g.tag)
 		data = binary.LittleEndian.AppendUint16(data, l[g])
 		data = binary.LittleEndian.AppendUint32(data, g.id)

@@ -162,6 +162,9 @@ func (r *request) resetBucket() error {
 	if err := r.releaseName(); err != nil {
 		return err
 	}
+	if err := r.removeMountMarker(r.bucket); err != nil {
+		return err
+	}
 	return r.syncFolder(r.top)
 }
 

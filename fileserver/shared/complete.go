@@ -92,6 +92,9 @@ func (u *upload) assemble(in *s3.CompleteMultipartUploadInput, locks uploadLocks
 	if err != nil {
 		return nil, err
 	}
+	if u.request.origins, err = u.readOrigins(); err != nil {
+		return nil, err
+	}
 	a.record.Upload = u.id
 	a.record.ETag = object.ETag
 	a.record.Checksum = object.Checksum
@@ -172,12 +175,7 @@ func (a *assembly) openBase() *draft {
 // hasDefaultAccess reports whether a staged file has the access that a new file in its object's folder gets now. The
 // folder's group or default ACL can change during an upload.
 func hasDefaultAccess(d *draft) bool {
-	fd, err := d.parent.createUnlinked(0o666)
-	if err != nil {
-		return false
-	}
-	defer unix.Close(fd)
-	wanted, err1 := accessOf(fd)
+	wanted, err1 := readDefaultAccess(d.parent)
 	actual, err2 := accessOf(int(d.file.Fd()))
 	return err1 == nil && err2 == nil && wanted.equals(actual)
 }

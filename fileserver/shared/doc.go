@@ -44,6 +44,6 @@ const (
 	// incompleteHeader marks a listing that omits unreadable folders, links, or files whose names are not valid keys. It also
 	// marks a list of buckets that may be outdated.
 	incompleteHeader = "X-Doorward-Incomplete"
-	// sharedHeader marks each listing of objects, so that the console can warn that a copy of a folder has another mode.
+	// sharedHeader marks each listing of objects, so that the console can warn that a copy has another owner.
 	sharedHeader = "X-Doorward-Shared-Files"
 )

@@ -46,7 +46,7 @@ func (s *server) Findings() fileserver.Findings {
 			unavailable("the state directory %q, which the writes of its buckets need, %v", v.dir, err)
 		}
 	}
-	for _, cause := range s.checkLinks() {
+	for _, cause := range append(s.checkLinks(), s.describeUnmounted()...) {
 		unavailable("%s", cause)
 	}
 	for _, bucket := range slices.Sorted(maps.Keys(all)) {

@@ -31,7 +31,7 @@ func newTempName() string { return tempPrefix + rand.Text() }
 // isValidKey reports whether a key names one file or folder below its bucket, and no other key names the same.
 func isValidKey(key string) bool {
 	name := strings.TrimSuffix(key, "/")
-	isTemporary := strings.Contains("/"+name, "/"+tempPrefix) || isSillyRenamed(key)
+	isTemporary := strings.Contains("/"+name, "/"+tempPrefix) || isSillyRenamed(key) || isVersitygwPart(key)
 	return len(key) <= maxKey && fs.ValidPath(name) && name != "." && !strings.Contains(name, "\x00") && !isTemporary
 }
 
@@ -238,7 +238,11 @@ func (r *request) openParent(create bool) (parent folder, name string, err error
 
 // makeFolder creates a folder, unless it exists. The umask or a default ACL reduces its mode.
 func (r *request) makeFolder(parent folder, name string) error {
-	if err := unix.Mkdirat(parent.fd, name, 0o777); err == unix.EEXIST {
+	mode, err := r.folderMode(parent)
+	if err != nil {
+		return err
+	}
+	if err := unix.Mkdirat(parent.fd, name, mode); err == unix.EEXIST {
 		return nil
 	} else if err != nil {
 		return err

@@ -31,7 +31,7 @@ func (s *server) testCase(v *volume, open func() (folder, error)) error {
 	if err != nil {
 		return err
 	}
-	return s.during(s.ownerOf(&stat, s.own), s.own, func() error {
+	return s.during(s.readerOf(&access{uid: stat.Uid, gid: stat.Gid}, s.own), s.own, func() error {
 		names, err := dir.readNames(caseSamples)
 		v.ignoresCase.Store(dir.findsOtherCase(names))
 		return err

@@ -36,6 +36,7 @@ type server struct {
 	volumes       atomic.Pointer[volumes]
 	stalls        stalls
 	withSnapshots sync.Map // the buckets for which an omitted snapshot folder has been logged
+	mounted       sync.Map // the buckets that have been mount points, and whether that is saved in [mountedDir]
 	expiring      sync.Map // the buckets whose uploads are being expired
 
 	names          listing.Cache
@@ -108,6 +109,9 @@ func (s *server) openBuckets() error {
 	s.stalls.limit = maxStalled
 	s.topVolume = s.newVolume(s.Dir, func() (folder, error) { return s.top.enter(".", unix.O_PATH) })
 	s.addMappedStates()
+	if err := s.loadMountMarkers(); err != nil {
+		return err
+	}
 	if err := s.findVolumes(); err != nil {
 		return err
 	}

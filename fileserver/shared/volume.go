@@ -127,6 +127,7 @@ func (s *server) findVolumes() error {
 		}
 	}
 	s.volumes.Store(&found)
+	s.markMountPoints(mounts, found)
 	return nil
 }
 
@@ -161,7 +162,7 @@ func (s *server) checkVolume(bucket string) error {
 	if s.volumeOf(bucket).check() != nil {
 		return errUnavailable
 	}
-	return nil
+	return s.checkMounted(bucket)
 }
 
 // openBucket opens the directory of a bucket with O_PATH. It resolves a mapped path for each request and without links, so

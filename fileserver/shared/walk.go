@@ -32,7 +32,7 @@ func (p *page) read() error {
 	p.key = start
 	return p.asCaller(func() error {
 		err := p.addStart()
-		if p.isMeasuring() || !errors.Is(err, fs.ErrPermission) && err != errSnapshots {
+		if p.isMeasuring() && start != "" || !errors.Is(err, fs.ErrPermission) && err != errSnapshots {
 			return p.skip(err)
 		}
 		return err
@@ -79,21 +79,40 @@ func (p *page) addFolder(parent folder, name, key string) error {
 	if !errors.Is(err, fs.ErrPermission) || !p.isMeasuring() {
 		return err
 	}
-	stat, err := parent.describe(name)
+	fd := parent.fd
+	if name != "." {
+		if fd, err = parent.open(name, unix.O_PATH, 0); err != nil {
+			return err
+		}
+		defer unix.Close(fd)
+	}
+	a, err := readAnyAccess(fd)
 	if err != nil {
 		return err
 	}
-	return p.as(p.ownerOf(&stat, *p.assumed), func() error { return p.readFolder(parent, name, key) })
+	return p.as(p.readerOf(a, *p.assumed), func() error { return p.readFolder(parent, name, key) })
 }
 
-// ownerOf returns the identity with which a measurement reads a private folder: its owner and group, as far as the
-// server applies them, and otherwise those of id.
-func (s *server) ownerOf(stat *unix.Stat_t, id identity) identity {
-	if s.allowsUID(int(stat.Uid)) {
-		id.uid = int(stat.Uid)
+// readerOf returns the identity with which a measurement reads a private folder. It has the folder's owner, or else a user whom the ACL
+// allows to list, and all groups that can list. Where the server applies none of these IDs, it has those of id.
+func (s *server) readerOf(a *access, id identity) identity {
+	const list = 5 // r-x
+	id.groups = slices.Clip(id.groups)
+	entries := a.acl.withoutMask()
+	for _, g := range entries.sorted() {
+		switch n := int(g.id); {
+		case entries[g]&list != list:
+		case g.tag == namedUser && s.allowsUID(n):
+			id.uid = n
+		case g.tag == namedGroup && s.allowsGID(n):
+			id.groups = append(id.groups, n)
+		}
 	}
-	if s.allowsGID(int(stat.Gid)) {
-		id.groups = append(slices.Clip(id.groups), int(stat.Gid))
+	if s.allowsUID(int(a.uid)) {
+		id.uid = int(a.uid)
+	}
+	if s.allowsGID(int(a.gid)) {
+		id.groups = append(id.groups, int(a.gid))
 	}
 	return id
 }
@@ -130,7 +149,7 @@ func (p *page) readFolder(parent folder, name, key string) error {
 func (p *page) add(dir folder, key string) error {
 	name := path.Base(key)
 	switch prefix := p.CommonPrefix(key); {
-	case strings.HasPrefix(name, tempPrefix) || isSillyRenamed(key):
+	case strings.HasPrefix(name, tempPrefix) || isSillyRenamed(key) || isVersitygwPart(key):
 		return nil
 	case !isValidKey(key) || !p.encodesKeys && strings.ContainsFunc(key, isForbiddenInXML):
 		p.markIncomplete()

@@ -23,6 +23,9 @@ type Server interface {
 // ErrNotFound is the error of [Server.Get] for a bucket or upload that does not exist.
 var ErrNotFound = errors.New("the S3 server returned 404 Not Found")
 
+// ErrUnreadable is the error of [Server.Get] for a bucket whose size will stay unknown until an operator acts.
+var ErrUnreadable = errors.New("the file server cannot read the top folder: give it an owner, a group or an ACL entry that is not root's")
+
 // Size is an amount of storage.
 type Size struct{ Bytes, Objects uint64 }
 

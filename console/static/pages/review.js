@@ -25,6 +25,6 @@ const kinds = { all: ["All"], ending: ["With expiration", (r) => r.expires], idl
 export const review = () => [title("Access"), note("All permissions of users, applications and groups. Select the permissions that are no longer needed, and revoke them."), finder({
   titles: ["Principal", "Permission", "Granted", "Last used", "Expires"], headers: ["Who", "Has", "Since", "Last used", "Ends"], name: (r) => `${r.name}: ${r.what}`, kinds, file: "access-review", empty: "No permissions granted yet.",
   records: () => list(["access-review"], "access"),
-  cells: (r) => [named(face(r.name, r.kind), link(r.name, pages[r.kind] || "users", r.name)), what(r), r.since ? since(r.since) : "", r.has === "group" || r.kind !== "group" ? lastUse(r.last_used) : "", r.expires ? when(r.expires) : "Never"],
+  cells: (r) => [named(face(r.name, r.kind), link(r.name, pages[r.kind] || "users", r.name)), what(r), r.since ? since(r.since) : r.via ? `By the ${r.via}` : "", r.has === "group" || r.kind !== "group" ? lastUse(r.last_used) : "", r.expires ? when(r.expires) : "Never"],
   actions: [{ verb: "Revoke", needs: "iam:DeleteUserPolicy", danger: true, text: "The selected permissions are revoked immediately. Access from other sources is not affected.", change, run: end }],
 })];

@@ -133,9 +133,9 @@ async function confirmSharedTransfer(past, isIncomplete) {
   const answer = await dialog({
     title: "File permissions can change",
     text: [
-      "This bucket is on a shared file system. Your own files of up to 5 GiB keep their permissions within their "
-        + "folder. Other files and all folders become yours, and get the group and ACL of the destination, "
-        + "so other users may gain access. "
+      "This bucket is on a shared file system. Your own files keep their permissions within their folder. "
+        + "Other files and all folders become yours, and get the group and ACL of the destination, "
+        + "so other users may lose access, and the members of a project may gain it. "
         + "To keep the permissions, use a shell.",
       isIncomplete && element("p", { class: "warning" }, `Some files will not be ${past}. ${omittedEntries}`),
     ],
