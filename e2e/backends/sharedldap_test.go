@@ -18,10 +18,12 @@ import (
 )
 
 // startSharedWithLDAP starts a real directory, and a node, a gateway and a file server as separate programs. It has the bucket scratch.
-func startSharedWithLDAP(t *testing.T) *sharedSite {
+func startSharedWithLDAP(t *testing.T) *sharedSite { return startSharedWith(t, slapdtest.Start(t)) }
+
+func startSharedWith(t *testing.T, directory string, gatewayFlags ...string) *sharedSite {
 	dir, socket, password := newSharedDir(t, ""), filepath.Join(shortTempDir(t), "s3.sock"), filepath.Join(t.TempDir(), "password")
 	must(t, os.WriteFile(password, []byte(slapdtest.LookupPassword), 0o600))
-	n := startNode(t, "--ldap-url", slapdtest.Start(t), "--ldap-lookup-dn", slapdtest.LookupDN, "--ldap-lookup-password-file", password,
+	n := startNode(t, "--ldap-url", directory, "--ldap-lookup-dn", slapdtest.LookupDN, "--ldap-lookup-password-file", password,
 		"--ldap-user-base", "ou=people,"+slapdtest.Base, "--ldap-group-base", "ou=groups,"+slapdtest.Base, "--ldap-posix-uids", "10000-19999", "--ldap-posix-gids", "100")
 	key := writeKey(t, newBackendKey())
 	server, err := process.Start(context.Background(), filepath.Join(t.TempDir(), "log"), nil, program(t, "doorward-s3"), "--shared", "--key-file", key, "--allow-gids", "100", socket, dir)
@@ -31,7 +33,7 @@ func startSharedWithLDAP(t *testing.T) *sharedSite {
 		_, err := os.Stat(socket)
 		return err
 	}))
-	n.gateway, n.objects = n.startGateway(t, "--backend", "unix://"+socket, "--backend-key-file", key).endpoint, dir
+	n.gateway, n.objects = n.startGateway(t, append(gatewayFlags, "--backend", "unix://"+socket, "--backend-key-file", key)...).endpoint, dir
 	s := &sharedSite{site: n.site, t: t}
 	s.shell(0, "install -d -m 1777 scratch")
 	return s
