@@ -38,6 +38,14 @@ func (g *Gateway) prepareBucket(ctx context.Context, result *v1.Preparation) err
 	return move.Prepare(ctx, source, target, result)
 }
 
+func (g *Gateway) copyProtections(ctx context.Context, task *v1.ProtectionCopy) error {
+	source, target, err := g.openMove(ctx, &task.Move)
+	if err != nil {
+		return err
+	}
+	return move.CopyProtections(ctx, source, target, task)
+}
+
 // openMove returns the bucket at both servers. It checks the store's response against the sidecar, because a node may lag.
 func (g *Gateway) openMove(ctx context.Context, m *v1.Move) (source, target *move.Bucket, err error) {
 	from, to := g.find(m.Source), g.find(m.Target)
@@ -100,7 +108,7 @@ func (s *backendServer) sendForMove(ctx context.Context, bucket string, r move.R
 	if response.Header[incompleteHeader] != nil {
 		return confine.Response{}, errors.New("the file server cannot list all files")
 	}
-	if r.Method == http.MethodHead && s.fileSystemDenial(response.Header) != "" {
+	if r.Key != "" && s.fileSystemDenial(response.Header) != "" {
 		return confine.Response{}, move.ErrPrivateFile
 	}
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxListed))

@@ -20,6 +20,11 @@ func CompareBucket(c *call.Call) (*v1.Comparison, error) {
 		return nil, err
 	}
 	page := &v1.Comparison{Move: move, Differences: []v1.Difference{}, Page: v1.Page{Marker: c.Form[v1.Marker.Name]}}
+	for _, flag := range []v1.Flag{v1.WithTags, v1.WithLocks} {
+		if flag.In(c.Form) {
+			page.Protections = append(page.Protections, flag.Name)
+		}
+	}
 	result, err := runTask(c, v1.GatewayTask{Compare: page})
 	return result.Compare, err
 }
@@ -30,13 +35,24 @@ func PrepareBucket(c *call.Call, in *v1.NewPreparation) (*v1.Preparation, error)
 	if err != nil {
 		return nil, err
 	}
-	if in.Rules && !move.Frozen {
+	if (in.Rules || in.Protection != "") && !move.Frozen {
 		return nil, iam.Errorf(iam.InvalidInput, "The bucket %s is not frozen. Its rules would lock or expire objects that are still being copied. "+
 			"Run `doorward bucket freeze %[1]s` first.", move.Bucket)
 	}
 	preparation := &v1.Preparation{Move: move, Rules: in.Rules, Applied: []string{}, Deferred: []string{}, Failed: []v1.Difference{}}
-	result, err := runTask(c, v1.GatewayTask{Prepare: preparation})
-	return result.Prepare, err
+	if in.Protection == "" && len(in.Keys) == 0 {
+		result, err := runTask(c, v1.GatewayTask{Prepare: preparation})
+		return result.Prepare, err
+	}
+	if in.Rules || in.Protection != v1.DiffersTags && in.Protection != v1.DiffersLocks || len(in.Keys) > v1.MaxProtectedKeys {
+		return nil, iam.Errorf(iam.InvalidInput, "Specify the protection tags or locks, at most %d keys, and no rules.", v1.MaxProtectedKeys)
+	}
+	result, err := runTask(c, v1.GatewayTask{Protect: &v1.ProtectionCopy{Move: move, Protection: in.Protection, Keys: in.Keys}})
+	if err != nil {
+		return nil, err
+	}
+	preparation.Failed = append(preparation.Failed, result.Protect.Failed...)
+	return preparation, nil
 }
 
 // runTask runs a comparison or a preparation at the gateway that the call names.
@@ -56,7 +72,7 @@ func runTask(c *call.Call, task v1.GatewayTask) (none v1.GatewayTask, err error)
 			case err != nil:
 			case result.Error != "":
 				return none, iam.Errorf(v1.MoveFailed, "%s", result.Error)
-			case task.Compare != nil && result.Compare != nil, task.Prepare != nil && result.Prepare != nil:
+			case task.Compare != nil && result.Compare != nil, task.Prepare != nil && result.Prepare != nil, task.Protect != nil && result.Protect != nil:
 				return result, nil
 			}
 		}

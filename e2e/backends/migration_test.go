@@ -142,8 +142,9 @@ func TestLeavingAServerLosesNoWrite(t *testing.T) {
 	follow("bucket compare", true)
 	follow("bucket freeze", false)
 	waitForEach("rejected writes", func(w *writer) *atomic.Int64 { return &w.rejections }, 1)
+	blocks[1] = strings.Replace(blocks[1], "hidden", "hidden,versions", 1)
 	stop() // each writer finishes its pending write after the switch, and overwrites nothing else
-	if out := follow("bucket switch", false); !strings.Contains(out, "Not compared: old versions, tags") || strings.Contains(out, "hides item/image") != isMinIO {
+	if out := follow("bucket switch", false); !strings.Contains(out, "Difference (versions)") || strings.Contains(out, "hides item/image") != isMinIO {
 		t.Errorf("the switch printed %s", out)
 	}
 	writing.Wait()

@@ -43,7 +43,7 @@ func TestMovingABucketBackKeepsItsLifecycleRules(t *testing.T) {
 		expire(bucket, before)
 		m.command(t, "bucket prepare %s ceph", bucket)
 		m.command(t, "bucket freeze %s", bucket)
-		m.command(t, "bucket switch %s ceph --apply-rules", bucket)
+		m.command(t, "bucket switch %s ceph --accept hidden", bucket)
 		wantStatus(t, m.second, rules("GET", bucket), 200, fmt.Sprintf("<Days>%d<", before))
 		expire(bucket, after)
 		m.command(t, "bucket freeze %s", bucket)
@@ -51,10 +51,10 @@ func TestMovingABucketBackKeepsItsLifecycleRules(t *testing.T) {
 
 	moveAway("longer", 30, 3650)
 	m.wantFailure(t, root, "bucket compare longer main", "other-lifecycle")
-	m.wantFailure(t, root, "bucket switch longer main --apply-rules", `delete the lifecycle rule "records" at main`)
+	m.wantFailure(t, root, "bucket switch longer main --accept hidden", `delete the lifecycle rule "records" at main`)
 	m.wantPlacement(t, "longer", "ceph true")
 	wantStatus(t, m.first, rules("DELETE", "longer"), 204, "")
-	m.command(t, "bucket switch longer main --apply-rules")
+	m.command(t, "bucket switch longer main --accept hidden")
 	wantStatus(t, gateway, rules("GET", "longer"), 200, "<Days>3650<")
 
 	for _, c := range []struct {
@@ -62,11 +62,11 @@ func TestMovingABucketBackKeepsItsLifecycleRules(t *testing.T) {
 		before, after         int
 	}{
 		{"unchanged", "", "Applied: lifecycle", 30, 30},
-		{"shorter", "", "lifecycle was not applied", 3650, 30},
+		{"shorter", "--accept lifecycle", "lifecycle was not applied", 3650, 30},
 		{"accepted", "--accept other-lifecycle", "lifecycle was not applied", 30, 3650},
 	} {
 		moveAway(c.bucket, c.before, c.after)
-		out := m.command(t, "bucket switch %s main --apply-rules %s", c.bucket, c.flags)
+		out := m.command(t, "bucket switch %s main --accept hidden %s", c.bucket, c.flags)
 		if !strings.Contains(out, c.output) || strings.Contains(out, "Applied:") != (c.before == c.after) {
 			t.Errorf("%s: %s", c.bucket, out)
 		}

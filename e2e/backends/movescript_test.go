@@ -89,7 +89,10 @@ func TestTheScriptMovesBucketsSafely(t *testing.T) {
 	t.Log("later runs skip switched buckets, and versioned ones unless they are named")
 	gateway.do(t, object("PUT", "papers/list", "newer"))
 	run("", "main ceph", true, "still at main: versioned\n")
-	run("", "main ceph papers versioned", true, "still at main: none\n")
+	first.do(t, object("PUT", "versioned/list", "original"))
+	run("", "--accept cors main ceph versioned", false, "needs --accept versions")
+	wantObject(t, m.second, "versioned", "404")
+	run("", "--accept versions main ceph papers versioned", true, "still at main: none\n")
 	wantObject(t, m.second, "versioned", "original")
 	plant(t, first, "forgotten", "original")
 	run("", "main ceph", false, "assign`: forgotten")
@@ -104,7 +107,7 @@ func TestTheScriptMovesBucketsSafely(t *testing.T) {
 	}
 	calls, err := os.ReadFile(filepath.Join(m.dir, "calls"))
 	must(t, err)
-	if strings.Contains(string(calls), "--accept") || strings.Contains(string(calls), "--force") {
+	if strings.Count(string(calls), "--accept") != 1 || strings.Contains(string(calls), "--force") {
 		t.Errorf("the script ran:\n%s", calls)
 	}
 }

@@ -39,7 +39,7 @@ func TestABucketMovesToPrivateFilesAndBack(t *testing.T) {
 	}
 	wantSwitch := func(target string) {
 		t.Helper()
-		if out := m.command(t, "bucket switch photos %s", target); strings.Count(out, "compared by the complete listing") != 1 {
+		if out := m.command(t, "bucket switch photos %s --accept tags", target); strings.Count(out, "compared by the complete listing") != 1 {
 			t.Errorf("the switch to %s printed %s", target, out)
 		}
 		wantObject(t, gateway.as(alice), "photos", "content")

@@ -85,12 +85,13 @@ func TestASwitchIsVerified(t *testing.T) {
 			body: "<CORSConfiguration><CORSRule><AllowedOrigin>https://example.org</AllowedOrigin><AllowedMethod>GET</AllowedMethod></CORSRule></CORSConfiguration>"})
 		m.command(t, "bucket assign backups physics")
 		second.do(t, request{method: "PUT", bucket: "backups"})
-		wantRejection(t, "backups", "--accept versioning,object-lock,retention")
+		wantRejection(t, "backups", "--accept versioning,object-lock,cors")
 		second.do(t, request{method: "DELETE", bucket: "backups"})
 		m.command(t, "bucket prepare backups ceph")
 		m.command(t, "bucket prepare backups ceph")
 		wantStatus(t, second, cors, 200, "https://example.org")
-		wantRejection(t, "backups", "--accept retention.")
+		m.wantFailure(t, root, "bucket switch backups ceph --apply-rules=false", "--accept retention.")
+		m.wantFailure(t, root, "bucket switch backups ceph --accept extra", "--accept retention.")
 		second.do(t, object("PUT", "backups/extra", "content"))
 		m.wantFailure(t, root, "bucket switch backups ceph --apply-rules", "the copy differs")
 		if got := second.do(t, lock).body; !strings.Contains(got, "Enabled") || strings.Contains(got, "GOVERNANCE") {
@@ -106,7 +107,7 @@ func TestASwitchIsVerified(t *testing.T) {
 		var printed struct{ Commands []string }
 		must(t, json.NewDecoder(strings.NewReader(m.command(t, "bucket prepare printed ceph --output json"))).Decode(&printed))
 		got := strings.NewReplacer("printed", "photos", "main:", "minio:").Replace(strings.Join(printed.Commands, "\n"))
-		if guide := strings.Join(readCommands(t, "move-bucket.md"), ""); !strings.Contains(guide, "doorward bucket prepare photos ceph\n"+got+"\n") {
+		if guide := strings.Join(readCommands(t, "move-bucket.md"), ""); !strings.Contains(guide, "doorward bucket prepare photos ceph\n"+got+" --accept hidden\n") {
 			t.Errorf("the guide does not have\n%s", got)
 		}
 	})
@@ -153,7 +154,7 @@ func TestASwitchIsVerified(t *testing.T) {
 			}
 		}
 		wantStatus(t, second, request{method: "HEAD", bucket: "private"}, 404, "")
-		for _, in := range []v1.NewPreparation{{Backend: "main"}, {Backend: "ceph", Rules: true}} {
+		for _, in := range []v1.NewPreparation{{Backend: "main"}, {Backend: "ceph", Rules: true}, {Backend: "ceph", Protection: v1.DiffersLocks}} {
 			if _, err := newClient(t, gateway.url, root).PrepareBucket(t.Context(), id, "private", in); !errors.Is(err, &client.Error{Code: iam.InvalidInput}) {
 				t.Errorf("%+v: %v", in, err)
 			}
@@ -178,7 +179,7 @@ func TestASwitchIsVerified(t *testing.T) {
 			}
 			return false
 		}))
-		m.wantFailure(t, root, "bucket switch papers ceph", "changed during the comparison")
+		m.wantFailure(t, root, "bucket switch papers ceph --apply-rules=false", "changed during the comparison")
 		m.wantPlacement(t, "papers", "main false")
 	})
 	t.Run("a gateway lacks the target, and the other one is stopped", func(t *testing.T) {
@@ -195,7 +196,8 @@ func TestASwitchIsVerified(t *testing.T) {
 
 		gateway.restart(t, "--backend", second.url, "--backend-key-file", writeKey(t, second.key), "--backend-name", "ceph")
 		m.awaitReports(t, 2)
-		if out := m.command(t, "bucket switch papers ceph") + m.command(t, "status"); !strings.Contains(out, "the copy was not verified") || strings.Contains(out, "it lacks") {
+		wantRejection(t, "papers", "--accept unverified")
+		if out := m.command(t, "bucket switch papers ceph --accept unverified") + m.command(t, "status"); strings.Contains(out, "it lacks") {
 			t.Errorf("with one gateway for each server: %s", out)
 		}
 		wantObject(t, other.as(pia), "papers", "503")
@@ -208,7 +210,9 @@ func serveListings(t *testing.T, objects int, written time.Time) endpoint {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		query := r.URL.Query()
 		if r.Method == http.MethodHead {
-			w.WriteHeader(http.StatusNotFound)
+			if !strings.Contains(r.URL.Path, "holidays") || strings.HasSuffix(r.URL.Path, fmt.Sprintf("%09d", objects+1)) {
+				w.WriteHeader(http.StatusNotFound)
+			}
 			return
 		}
 		if !query.Has("list-type") {

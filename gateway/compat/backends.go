@@ -74,6 +74,8 @@ var (
 	allEventHolds    = honors(EventHolds, append([]s3.Operation{s3.OpPutObjectRetention, s3.OpPutObjectLockConfiguration}, creations...)...)
 	allLocks         = honors(ObjectLock, Forwarded(s3.StoresMetadata|s3.CreatesBucket)...)
 	allPreconditions = honors(Preconditions, append(Forwarded(s3.StoresObject), s3.OpDeleteObject, s3.OpDeleteObjects)...)
+	allRuleLimits    = honors(RuleLimits, s3.OpPutBucketLifecycleConfiguration)
+	allRuleTags      = honors(RuleTags, s3.OpPutBucketLifecycleConfiguration)
 	allSizeAndTime   = honors(SizeAndTime, s3.OpDeleteObject, s3.OpAbortMultipartUpload)
 	allSSEC          = honors(SSEC, Forwarded(s3.Stores)...)
 	allSSEKMS        = honors(SSEKMS, creations...)
@@ -90,6 +92,8 @@ var groups = map[string][]support{
 	"cors":               {corsOperations},
 	"event-hold":         {allEventHolds},
 	"lifecycle":          {lifecycleOperations},
+	"lifecycle-limits":   {allRuleLimits},
+	"lifecycle-tags":     {allRuleTags},
 	"logging":            {loggingOperations},
 	"notification":       {notificationOperations},
 	"object-lock":        {lockOperations, allLocks},
@@ -104,7 +108,7 @@ var groups = map[string][]support{
 
 var everything = []support{
 	routes(allOperations()...),
-	allAppends, allBucketTags, allEventHolds, allLocks, allPreconditions, allSSEC, allSSEKMS, allSSES3, allTags,
+	allAppends, allBucketTags, allEventHolds, allLocks, allPreconditions, allRuleLimits, allRuleTags, allSSEC, allSSEKMS, allSSES3, allTags,
 }
 
 // backends lists what each server supports beyond the core. A server that does not route an operation may ignore its
@@ -118,7 +122,7 @@ var backends = map[Product][]support{
 	BackblazeB2: {
 		aclOperations, corsOperations, encryptionOperations, lifecycleOperations, lockOperations,
 		routes(s3.OpGetBucketVersioning, s3.OpListObjectVersions, s3.OpGetObjectTagging),
-		allLocks, allSSEC, allSSES3,
+		allLocks, allRuleLimits, allRuleTags, allSSEC, allSSES3,
 	},
 	Ceph: { // it routes notifications only if rgw_enable_apis has them
 		aclOperations, corsOperations, lifecycleOperations, lockOperations, policyOperations, publicAccessOperations,
@@ -127,26 +131,26 @@ var backends = map[Product][]support{
 		honors(Preconditions|ObjectTags, s3.OpPutObject),
 		honors(ObjectLock, s3.OpPutObject, s3.OpCreateBucket),
 		honors(SSEC|SSEKMS, s3.OpPutObject, s3.OpCreateMultipartUpload),
-		honors(SSEC, parts...),
+		honors(SSEC, parts...), allRuleTags,
 		encryptionOperations.from(17),
 		honors(SSES3, s3.OpPutObject, s3.OpCreateMultipartUpload).from(17),
-		honors(ObjectTags, s3.OpCreateMultipartUpload).from(19),
+		honors(ObjectTags, s3.OpCreateMultipartUpload).from(19), allRuleLimits.from(19),
 		routes(s3.OpGetObjectAttributes, s3.OpPutBucketLogging, s3.OpRestoreObject).from(20),
 		honors(Preconditions, s3.OpCompleteMultipartUpload, s3.OpDeleteObject, s3.OpDeleteObjects).from(20),
 		honors(SizeAndTime, s3.OpDeleteObject).from(20),
 	},
 	CloudflareR2: {
 		corsOperations, lifecycleOperations, routes(s3.OpGetBucketEncryption),
-		honors(Preconditions, s3.OpPutObject, s3.OpCompleteMultipartUpload), allSSEC, allSSES3,
+		honors(Preconditions, s3.OpPutObject, s3.OpCompleteMultipartUpload), allRuleLimits, allRuleTags, allSSEC, allSSES3,
 	},
 	Garage: {
 		corsOperations, lifecycleOperations, routes(s3.OpGetBucketVersioning, s3.OpGetBucketWebsite, s3.OpDeleteBucketWebsite), // see PublishesWebsites
-		allSSEC,
+		allRuleLimits, allRuleTags, allSSEC,
 	},
 	GoogleCloud: {
 		aclOperations, versioningOperations,
 		routes(s3.OpGetBucketCors, s3.OpPutBucketCors, s3.OpGetBucketLifecycleConfiguration, s3.OpPutBucketLifecycleConfiguration),
-		allSSES3,
+		allRuleLimits, allRuleTags, allSSES3,
 	},
 	MinIO: {
 		aclOperations, encryptionOperations, lifecycleOperations, lockOperations, notificationOperations, policyOperations,
@@ -154,7 +158,7 @@ var backends = map[Product][]support{
 		routes(s3.OpGetBucketAccelerateConfiguration, s3.OpGetBucketCors, s3.OpGetBucketLogging, s3.OpGetBucketPolicyStatus,
 			s3.OpGetBucketRequestPayment, s3.OpGetBucketWebsite, s3.OpDeleteBucketWebsite,
 			s3.OpGetObjectAttributes, s3.OpRestoreObject, s3.OpSelectObjectContent),
-		honors(Preconditions, s3.OpPutObject, s3.OpCompleteMultipartUpload), allLocks, allSSEC, allSSEKMS, allSSES3, allTags,
+		honors(Preconditions, s3.OpPutObject, s3.OpCompleteMultipartUpload), allLocks, allRuleLimits, allRuleTags, allSSEC, allSSEKMS, allSSES3, allTags,
 	},
 	SeaweedFS: {
 		routes(s3.OpGetObjectTagging, s3.OpPutObjectTagging, s3.OpDeleteObjectTagging), allTags,
@@ -162,6 +166,7 @@ var backends = map[Product][]support{
 		policyOperations.from(400), publicAccessOperations.from(400), tagOperations.from(400), versioningOperations.from(400),
 		routes(s3.OpGetBucketRequestPayment).from(400),
 		allLocks.from(400), allSSEC.from(400), allSSEKMS.from(400), allSSES3.from(400),
+		allRuleLimits.from(418), allRuleTags.from(418),
 		ownershipOperations.from(444), allPreconditions.from(444),
 		routes(s3.OpGetBucketAccelerateConfiguration, s3.OpGetBucketLogging, s3.OpGetBucketNotificationConfiguration, s3.OpGetBucketPolicyStatus,
 			s3.OpGetBucketReplication, s3.OpGetBucketWebsite, s3.OpPutBucketRequestPayment, s3.OpGetObjectAttributes).from(444),
@@ -180,7 +185,7 @@ var backends = map[Product][]support{
 	Wasabi: {
 		aclOperations, corsOperations, lifecycleOperations, lockOperations, loggingOperations, policyOperations, replicationOperations,
 		tagOperations, versioningOperations,
-		allLocks, allSSEC, allSSES3, allTags,
+		allLocks, allRuleLimits, allRuleTags, allSSEC, allSSES3, allTags,
 	},
 }
 

@@ -25,6 +25,8 @@ const (
 	SSEC
 	SSEKMS
 	SSES3
+	RuleLimits // sizes and a number of retained versions in a lifecycle rule
+	RuleTags   // tags in the filter of a lifecycle rule
 )
 
 // support states that a backend has features at operations, from a release on.

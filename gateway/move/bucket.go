@@ -6,8 +6,9 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
+	"time"
 
-	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/gateway/confine"
 )
 
@@ -19,7 +20,7 @@ type Request struct {
 	Body        []byte
 }
 
-// ErrPrivateFile is the error of Send if a shared file system denies a HEAD request. Its listings include private files.
+// ErrPrivateFile is the error of Send if a shared file system denies a request for an object. Its listings include private files.
 var ErrPrivateFile = errors.New("the file system denies access")
 
 // Bucket is a bucket at one S3 server.
@@ -30,8 +31,26 @@ type Bucket struct {
 	Send func(context.Context, Request) (confine.Response, error)
 }
 
+// transient are the statuses after which S3 clients repeat a request.
+var transient = []int{
+	http.StatusTooManyRequests, http.StatusInternalServerError, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout,
+}
+
+// The pauses before a request is repeated. Each is twice as long as the previous one.
+const firstPause, lastPause = 100 * time.Millisecond, 1600 * time.Millisecond
+
+// send repeats reads and the requests for objects, which are idempotent, because a failure prolongs the freeze.
 func (b *Bucket) send(ctx context.Context, purpose string, r Request) (confine.Response, error) {
+	isRepeatable := r.Method == http.MethodGet || r.Key != ""
 	response, err := b.Send(ctx, r)
+	for pause := firstPause; err == nil && isRepeatable && slices.Contains(transient, response.Status) && pause <= lastPause; pause *= 2 {
+		select {
+		case <-time.After(pause):
+			response, err = b.Send(ctx, r)
+		case <-ctx.Done():
+			err = context.Cause(ctx)
+		}
+	}
 	if err != nil {
 		err = fmt.Errorf("%s at %s: %w", purpose, b.Server, err)
 	}
@@ -62,13 +81,4 @@ func (b *Bucket) Exists(ctx context.Context) (bool, error) {
 		return false, b.describeFailure(purpose, r)
 	}
 	return true, nil
-}
-
-// listWarnings returns what the operator must know before the bucket leaves this server.
-func (b *Bucket) listWarnings() []string {
-	if b.Dialect.Product != compat.MinIO {
-		return nil
-	}
-	return []string{fmt.Sprintf("The S3 server %s is MinIO, where an object such as item hides item/image from listings. Hidden objects are "+
-		"neither copied nor compared. Search for them before the switch; see docs/replace-minio.md.", b.Server)}
 }

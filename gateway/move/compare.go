@@ -15,12 +15,12 @@ import (
 const (
 	// batchSize is the number of keys that are compared between two checks of whether a page is complete.
 	batchSize = 256
-	// maxPageSize is the size in bytes of the differences at which a page is complete. One more batch still fits the store's limit.
-	maxPageSize = 128 << 10
+	// maxPageSize is the size in bytes of the differences at which a page is complete. The differences of one more batch still fit the store's limit.
+	maxPageSize = 64 << 10
 	// differenceSize is the size of an encoded difference without its texts.
 	differenceSize = 48
-	// maxHeads is the number of concurrent HEAD requests.
-	maxHeads = 16
+	// maxRequests is the number of concurrent requests for objects.
+	maxRequests = 64
 )
 
 // Compare fills one page of a comparison, from page.Marker until isDue returns true. It retains nothing between pages, so any gateway
@@ -52,6 +52,7 @@ func Compare(ctx context.Context, source, target *Bucket, page *v1.Comparison, i
 type comparison struct {
 	source, target listing
 	page           *v1.Comparison
+	protectors     []protector
 	size           int // of the page's differences
 }
 
@@ -73,11 +74,13 @@ func (c *comparison) start(ctx context.Context) (err error) {
 		return fmt.Errorf("the S3 server %s does not have the bucket: run `doorward bucket prepare %s %[1]s`, and copy the objects", target.Server, c.page.Bucket)
 	}
 	c.page.SourceMissing, c.source.isDone, c.target.isDone = !hasSource, !hasSource, !hasTarget
-	if c.page.Marker != "" || !hasSource {
+	if !hasSource {
 		return nil
 	}
-	c.page.Warnings = source.listWarnings()
-	return compareSettings(ctx, source, target, c.page)
+	if c.protectors, err = newProtectors(ctx, source, target, c.page.Protections); err != nil || c.page.Marker != "" {
+		return err
+	}
+	return compareBuckets(ctx, source, target, c.page)
 }
 
 // readBatch merges the next keys of both listings. A short batch is the last.
@@ -108,37 +111,83 @@ func (c *comparison) readBatch(ctx context.Context) ([]pair, error) {
 }
 
 func (c *comparison) compareBatch(ctx context.Context, batch []pair) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	slots := make(chan struct{}, maxHeads)
-	var querying sync.WaitGroup
+	var queried []*pair
+	hasSample := false // a server may rename metadata, which only HEAD shows
 	for n := range batch {
-		switch p := &batch[n]; {
-		case p.compareListed():
-		case c.source.isEmpty() || c.target.isEmpty():
+		p := &batch[n]
+		p.needsHeads = !p.compareListed()
+		if !hasSample && p.kind == "" && p.isCopiedObject() {
+			hasSample, p.needsHeads = true, true
+		}
+		switch {
+		case p.needsHeads && (c.source.isEmpty() || c.target.isEmpty()):
 			p.compare()
-		default:
-			slots <- struct{}{}
-			querying.Go(func() {
-				if err := p.compareHeads(ctx, c.source.bucket, c.target.bucket); err != nil {
-					cancel(err)
-				}
-				<-slots
-			})
+		case p.needsHeads || len(c.protectors) > 0:
+			queried = append(queried, p)
 		}
 	}
-	querying.Wait()
+	if err := inParallel(ctx, len(queried), func(ctx context.Context, n int) error { return c.query(ctx, queried[n]) }); err != nil {
+		return err
+	}
 	for _, p := range batch {
 		if p.kind != "" {
-			c.page.Differences = append(c.page.Differences, v1.Difference{Kind: p.kind, Key: p.key, Detail: p.detail})
-			c.size += differenceSize + len(p.key) + len(p.detail)
+			c.add(v1.Difference{Kind: p.kind, Key: p.key, Detail: p.detail})
 		} else if p.isSizeOnly {
 			c.page.SizeOnly++
+		}
+		for _, d := range p.unprotected {
+			c.add(d)
 		}
 	}
 	if slices.ContainsFunc(batch, hasPrivateFile) && !slices.Contains(c.page.Warnings, privateFilesWarning) {
 		c.page.Warnings = append(c.page.Warnings, privateFilesWarning)
 	}
+	return nil
+}
+
+func (c *comparison) add(d v1.Difference) {
+	c.page.Differences = append(c.page.Differences, d)
+	c.size += differenceSize + len(d.Key) + len(d.Detail)
+}
+
+// query compares what the listings do not report. It finds at most one difference of each kind.
+func (c *comparison) query(ctx context.Context, p *pair) error {
+	if p.needsHeads {
+		if err := p.compareHeads(ctx, c.source.bucket, c.target.bucket); err != nil {
+			return err
+		}
+	}
+	for _, each := range c.protectors {
+		if !p.isCopiedObject() || slices.ContainsFunc(p.unprotected, func(d v1.Difference) bool { return d.Kind == each.kind }) {
+			continue
+		}
+		_, d, err := each.compare(ctx, p.key)
+		if err != nil {
+			return err
+		}
+		if d != nil {
+			p.unprotected = append(p.unprotected, *d)
+		}
+	}
+	return nil
+}
+
+// inParallel calls do with each number below count, and returns the first error.
+func inParallel(ctx context.Context, count int, do func(context.Context, int) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	slots := make(chan struct{}, maxRequests)
+	var running sync.WaitGroup
+	for n := 0; n < count && ctx.Err() == nil; n++ {
+		slots <- struct{}{}
+		running.Go(func() {
+			if err := do(ctx, n); err != nil {
+				cancel(err)
+			}
+			<-slots
+		})
+	}
+	running.Wait()
 	return context.Cause(ctx)
 }
 

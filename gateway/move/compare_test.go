@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"pgregory.net/rapid"
@@ -29,7 +30,7 @@ func TestWhenAnObjectDiffersFromItsCopy(t *testing.T) {
 		{"it is the same", stored{body: "a"}, stored{body: "a", written: day}, ""},
 		{"it has another size", stored{body: "a", etag: parts}, stored{body: "ab", written: day}, v1.DiffersContent},
 		{"it has another MD5", stored{body: "a"}, stored{body: "b", written: day}, v1.DiffersContent},
-		{"the source is encrypted", stored{body: "a", etag: other, header: encrypted}, stored{body: "a", written: day}, ""},
+		{"the source is encrypted", stored{body: "a", etag: other, header: encrypted}, stored{body: "a", written: day}, v1.DiffersEncryption},
 		{"the copy is encrypted", stored{body: "a"}, stored{body: "a", etag: other, header: encrypted, written: day}, ""},
 		{"it has parts, and an older source", stored{body: "a", etag: parts}, stored{body: "a", written: time.Second}, ""},
 		{"it has parts, and a newer source", stored{body: "a", etag: parts, written: day}, stored{body: "b"}, v1.DiffersContent},
@@ -94,7 +95,9 @@ func TestEveryDifferenceIsFoundAcrossPages(t *testing.T) {
 	})
 }
 
-func TestEveryFailedRequestFailsTheComparison(t *testing.T) {
+func TestEveryFailedRequestFailsTheComparison(t *testing.T) { synctest.Test(t, failEveryRequest) }
+
+func failEveryRequest(t *testing.T) {
 	for name, failure := range map[string]confine.Response{
 		"a denial": respond(403, "<Error><Code>AccessDenied</Code></Error>"), "an outage": respond(503, ""), "a timeout": {},
 	} {
@@ -103,16 +106,20 @@ func TestEveryFailedRequestFailsTheComparison(t *testing.T) {
 				servers := []*server{newServer(fill(3, 0)), newServer(fill(3, 0))}
 				s := servers[side]
 				s.pageSize = 2
-				s.intercept = func(number int, _ Request) (*confine.Response, error) {
+				var failed string // which also fails when it is repeated
+				s.intercept = func(number int, r Request) (*confine.Response, error) {
+					if number == failing {
+						failed = fmt.Sprint(r)
+					}
 					switch {
-					case number != failing:
+					case fmt.Sprint(r) != failed:
 						return nil, nil
 					case failure.Status == 0:
 						return nil, context.DeadlineExceeded
 					}
 					return &failure, nil
 				}
-				_, _, err := compareAll(servers[0], servers[1])
+				_, _, err := compareAll(servers[0], servers[1], v1.DiffersTags, v1.DiffersLocks)
 				if failing > len(s.requests) {
 					break
 				}
@@ -148,6 +155,8 @@ func TestAWrongListingFailsTheComparison(t *testing.T) {
 func FuzzResponses(f *testing.F) {
 	f.Add(newServer(fill(2, 0)).list(nil).Body)
 	f.Add([]byte(encodeMarker("a", "b")))
+	f.Add([]byte(retention("COMPLIANCE", 1)))
+	f.Add([]byte(tags("a")))
 	for _, document := range allSettings {
 		f.Add([]byte(document))
 	}
@@ -165,6 +174,12 @@ func FuzzResponses(f *testing.F) {
 			t.Errorf("the rules %q differ from themselves", names)
 		}
 		hasSameRules(text, text)
+		for _, p := range protections {
+			if v, err := p.parse(text); err == nil && !p.covers(&v, &v) {
+				t.Errorf("the %s differs from itself", p.subresource)
+			}
+		}
+		_ = new(confine.Dialect).CheckLifecycle(text)
 		_, _, _ = decodeMarker(string(text))
 		if a, b, err := decodeMarker(encodeMarker(string(text), "")); a != string(text) || b != "" || err != nil {
 			t.Errorf("the marker has %q and %q: %v", a, b, err)

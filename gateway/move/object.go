@@ -82,7 +82,7 @@ func (b *Bucket) findPrivateFile(ctx context.Context, key string, listed *object
 }
 
 var (
-	standardMetadata = []string{"cache-control", "content-disposition", "content-encoding", "content-language", "content-type"}
+	standardMetadata = []string{"cache-control", "content-disposition", "content-encoding", "content-language", "content-type", "expires", "x-amz-website-redirect-location"}
 	// copyMetadata is written by rclone, whatever the source has.
 	copyMetadata = []string{"x-amz-meta-btime", "x-amz-meta-md5chksum"}
 	// defaultTypes are what servers report for an object without a content type.

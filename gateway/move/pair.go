@@ -20,6 +20,13 @@ type pair struct {
 
 	kind, detail string // of the difference, if there is one
 	isSizeOnly   bool
+	needsHeads   bool
+	unprotected  []v1.Difference // in tags and locks
+}
+
+// isCopiedObject reports whether both servers have the key, and it is no folder marker.
+func (p *pair) isCopiedObject() bool {
+	return p.source != nil && p.target != nil && !p.source.isFolder()
 }
 
 // compareListed compares what the listings report, and returns whether that suffices.
@@ -93,5 +100,7 @@ func (p *pair) compareMetadata() {
 	}
 	if names := listChangedMetadata(p.source, p.target); len(names) > 0 {
 		p.kind, p.detail = v1.DiffersMetadata, strings.Join(names, ", ")
+	} else if p.source.isEncrypted && !p.target.isEncrypted {
+		p.kind, p.detail = v1.DiffersEncryption, "the copy is not encrypted"
 	}
 }

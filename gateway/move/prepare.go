@@ -1,7 +1,6 @@
 package move
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"html"
@@ -30,28 +29,30 @@ func Prepare(ctx context.Context, source, target *Bucket, result *v1.Preparation
 		if wanted[s.kind], err = source.read(ctx, s); err != nil {
 			return err
 		}
-		if source.isUnreadable(s) && s.isRule == result.Rules {
+		if source.isUnreadable(s.get) && s.put != 0 && s.isRule == result.Rules {
 			result.Failed = append(result.Failed, v1.Difference{Kind: s.kind, Detail: "the gateway cannot read it at " + source.Server + "; run `doorward gateway probe`"})
 		}
 	}
-	if !result.Rules {
-		result.Warnings = source.listWarnings()
-		hasLock := wanted[v1.DiffersObjectLock].summary != ""
-		if hasLock {
-			result.Warnings = append(result.Warnings, lostLocksWarning)
-		}
-		if err := target.ensureEmpty(ctx, hasLock); err != nil {
-			return err
-		}
+	if result.Rules {
+		return applySettings(ctx, target, wanted, result)
 	}
-	return applySettings(ctx, target, wanted, result)
+	if err := target.ensureEmpty(ctx, wanted[v1.DiffersObjectLock].summary != ""); err != nil {
+		return err
+	}
+	if err := applySettings(ctx, target, wanted, result); err != nil {
+		return err
+	}
+	var page v1.Comparison
+	err = compareBuckets(ctx, source, target, &page)
+	result.Differences = page.Differences
+	return err
 }
 
 func applySettings(ctx context.Context, target *Bucket, wanted map[string]value, result *v1.Preparation) error {
 	for n := range settings {
 		s := &settings[n]
 		switch {
-		case wanted[s.kind].summary == "", result.Rules && !s.isRule:
+		case wanted[s.kind].summary == "", s.put == 0, result.Rules && !s.isRule:
 			continue
 		case s.isRule && !result.Rules:
 			result.Deferred = append(result.Deferred, s.kind)
@@ -73,17 +74,11 @@ func applySettings(ctx context.Context, target *Bucket, wanted map[string]value,
 // apply gives the bucket a setting and reads it back. It returns the reason if the bucket does not have the setting afterwards.
 func (b *Bucket) apply(ctx context.Context, s *setting, wanted value) (reason string, err error) {
 	actual, err := b.read(ctx, s)
-	switch {
-	case err != nil:
+	if err != nil || s.isEqual(wanted, actual) {
 		return "", err
-	case actual.summary == wanted.summary && s.isRuleList() && !hasSameRules(actual.document, wanted.document):
-		return "the bucket already has other rules", nil
-	case actual.summary == wanted.summary:
-		return "", nil
-	case actual.summary != "":
-		return "the bucket already has " + actual.summary + " instead of " + wanted.summary, nil
-	case !b.Dialect.Routes(s.put): // the server might execute another operation
-		return "the S3 server is not known to support it", nil
+	}
+	if obstacle := b.findObstacle(s, wanted, actual); obstacle != "" {
+		return obstacle, nil
 	}
 	if s.document != "" {
 		wanted.document = []byte(s.document)
@@ -98,10 +93,32 @@ func (b *Bucket) apply(ctx context.Context, s *setting, wanted value) (reason st
 	case r.Status >= http.StatusMultipleChoices:
 		return describeStatus(r), nil
 	}
-	if actual, err = b.read(ctx, s); err != nil || actual.summary == wanted.summary {
+	if actual, err = b.read(ctx, s); err != nil || s.isEqual(wanted, actual) {
 		return "", err
 	}
-	return "the S3 server accepted it, but does not report it", nil
+	if s.kind == v1.DiffersLifecycle {
+		if reason, err := b.removeWiderRules(ctx, wanted, actual); reason != "" || err != nil {
+			return reason, err
+		}
+	}
+	return "the S3 server accepted it, but does not report all of it", nil
+}
+
+// removeWiderRules deletes the lifecycle rules that were just applied if the server has dropped a restriction of one.
+func (b *Bucket) removeWiderRules(ctx context.Context, wanted, actual value) (reason string, _ error) {
+	names, err := listOtherExpirations(wanted.document, actual.document)
+	if err != nil || len(names) == 0 {
+		return "", err
+	}
+	purpose := "delete " + describeRules(names) + ", which would delete too much,"
+	if !b.Dialect.Routes(s3.OpDeleteBucketLifecycle) {
+		return "", fmt.Errorf("%s at %s: use the server's own tools at once", purpose, b.Server)
+	}
+	r, err := b.send(ctx, purpose, Request{Method: http.MethodDelete, Query: url.Values{"lifecycle": {""}}})
+	if err == nil && r.Status >= http.StatusMultipleChoices {
+		err = b.describeFailure(purpose, r)
+	}
+	return "the S3 server ignores a part of " + describeRules(names) + ", and would delete more, so all rules were removed again", err
 }
 
 // ensureEmpty creates the bucket, or checks that the existing one has no objects.
@@ -143,17 +160,9 @@ func (b *Bucket) create(ctx context.Context, withLock bool) error {
 
 func (b *Bucket) hasObjects(ctx context.Context) (bool, error) {
 	first, err := (&listing{bucket: b}).peek(ctx)
-	if err != nil || first != nil || !b.Dialect.Routes(s3.OpListObjectVersions) {
+	if err != nil || first != nil {
 		return first != nil, err
 	}
-	const purpose = "list the versions"
-	r, err := b.send(ctx, purpose, Request{Method: http.MethodGet, Query: url.Values{"versions": {""}, "max-keys": {"1"}, "encoding-type": {"url"}}})
-	if err != nil || r.Status == http.StatusNotImplemented {
-		return false, err
-	}
-	var page s3list.Page
-	if r.Status != http.StatusOK || s3list.Decode(bytes.NewReader(r.Body), &page) != nil || page.XMLName.Local != "ListVersionsResult" {
-		return false, b.describeFailure(purpose, r)
-	}
-	return page.HasObjects() || page.IsTruncated, nil
+	page, err := b.listVersions(ctx, new(s3list.Page), 1)
+	return page.HasObjects() || page.IsTruncated, err
 }

@@ -112,23 +112,3 @@ func TestATargetThatMayHaveOldVersionsIsRejected(t *testing.T) {
 		}
 	}
 }
-
-func TestTheLossOfLocksIsReported(t *testing.T) {
-	for _, subresource := range []string{"versioning", "object-lock"} {
-		source, target := newServer(fill(0, 0)), newServer(nil).bucket("ceph")
-		source.settings[subresource] = allSettings[subresource]
-		var prepared v1.Preparation
-		if err := Prepare(t.Context(), source.bucket("main"), target, &prepared); err != nil {
-			t.Fatal(err)
-		}
-		var compared v1.Comparison
-		if err := Compare(t.Context(), source.bucket("main"), target, &compared, func() bool { return false }); err != nil {
-			t.Fatal(err)
-		}
-		for _, warnings := range [][]string{prepared.Warnings, compared.Warnings} {
-			if slices.Contains(warnings, lostLocksWarning) != (subresource == "object-lock") {
-				t.Errorf("with %s: %q", subresource, warnings)
-			}
-		}
-	}
-}

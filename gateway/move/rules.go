@@ -18,16 +18,21 @@ type element struct {
 	Children []element `xml:",any"`
 }
 
-// normalize returns the values of elements without what servers write differently: IDs, order, empty elements, and the nesting of filters.
+// normalize returns the values of elements without what servers write differently: IDs, order, empty elements, zero values, the
+// format of dates, and the nesting of filters.
 func normalize(elements []element) (values []string) {
 	for _, e := range elements {
 		name, inner := e.XMLName.Local, normalize(e.Children)
-		switch {
+		if date, err := time.Parse(time.RFC3339, e.Text); name == "Date" && err == nil {
+			e.Text = date.UTC().Format(time.RFC3339)
+		}
+		switch isText := name == "Prefix" || name == "Key" || name == "Value"; {
+		case !isText && (e.Text == "0" || e.Text == "false"):
 		case name == "Filter", name == "And":
 			values = append(values, inner...)
 		case len(inner) > 0:
 			values = append(values, name+"("+strings.Join(inner, " ")+")")
-		case name != "ID" && len(e.Children) == 0 && e.Text != "":
+		case name != "ID" && len(e.Children) == 0 && (isText && e.Text != "" || strings.TrimSpace(e.Text) != ""):
 			values = append(values, fmt.Sprintf("%s=%q", name, e.Text))
 		}
 	}
@@ -35,11 +40,14 @@ func normalize(elements []element) (values []string) {
 	return values
 }
 
-// hasSameRules reports whether two documents, which [setting.parse] has accepted, have the same rules.
-func hasSameRules(a, b []byte) bool {
-	var first, second element
-	return xml.Unmarshal(a, &first) == nil && xml.Unmarshal(b, &second) == nil && slices.Equal(normalize(first.Children), normalize(second.Children))
+// normalizeDocument returns the values of a document that [setting.parse] has accepted.
+func normalizeDocument(document []byte) []string {
+	var root element
+	_ = xml.Unmarshal(document, &root) // a setting that is off has no document
+	return normalize(root.Children)
 }
+
+func hasSameRules(a, b []byte) bool { return slices.Equal(normalizeDocument(a), normalizeDocument(b)) }
 
 // lifecycleRule has the elements of a rule that decide what it deletes.
 type lifecycleRule struct {

@@ -22,11 +22,12 @@ import (
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 type stored struct {
-	body     string
-	etag     string        // default: the MD5
-	written  time.Duration // after epoch
-	header   http.Header
-	isHidden bool // from listings
+	body        string
+	etag        string        // default: the MD5
+	written     time.Duration // after epoch
+	header      http.Header
+	isHidden    bool              // from listings
+	protections map[string]string // documents, by subresource
 }
 
 func (o stored) tag() string {
@@ -41,6 +42,7 @@ type server struct {
 	product   compat.Product
 	objects   map[string]stored // nil: the bucket does not exist
 	settings  map[string]string // documents, by subresource
+	versions  string            // the entries of the listing of versions
 	pageSize  int
 	byFolders bool // it lists a/b before a.b
 	// intercept, if set, may replace the response to the request with a number.
@@ -86,13 +88,36 @@ func (s *server) send(_ context.Context, r Request) (confine.Response, error) {
 	case r.Query.Has("list-type"):
 		return s.list(r.Query), nil
 	case r.Query.Has("versions"):
-		return respond(200, "<ListVersionsResult/>"), nil
+		return respond(200, tagged("ListVersionsResult", s.versions)), nil
+	case r.Key != "":
+		return s.protect(r, subresource), nil
+	case r.Method == http.MethodDelete:
+		delete(s.settings, subresource)
 	case r.Method == http.MethodPut:
 		s.settings[subresource] = string(r.Body)
 	case s.settings[subresource] == "":
 		return respond(404, "<Error><Code>NoSuchConfiguration</Code></Error>"), nil
 	}
 	return respond(200, s.settings[subresource]), nil
+}
+
+func (s *server) protect(r Request, subresource string) confine.Response {
+	o, exists := s.objects[r.Key]
+	switch {
+	case !exists:
+		return respond(404, "<Error><Code>NoSuchKey</Code></Error>")
+	case r.Method != http.MethodGet:
+		changed := map[string]string{}
+		maps.Copy(changed, o.protections)
+		changed[subresource] = strings.Replace(string(r.Body), ` xmlns="http://s3.amazonaws.com/doc/2006-03-01/"`, "", 1)
+		o.protections = changed
+		s.objects[r.Key] = o
+	case o.protections[subresource] == "" && subresource == "tagging":
+		return respond(200, "<Tagging><TagSet/></Tagging>")
+	case o.protections[subresource] == "":
+		return respond(404, "<Error><Code>NoSuchObjectLockConfiguration</Code></Error>")
+	}
+	return respond(200, o.protections[subresource])
 }
 
 func (s *server) head(key string) confine.Response {
@@ -129,11 +154,11 @@ func (s *server) list(query url.Values) confine.Response {
 }
 
 // compareAll ends each page as early as possible, and returns the kind of each difference by its key, or by itself for a setting.
-func compareAll(source, target *server) (kinds map[string]string, objects int, err error) {
+func compareAll(source, target *server, protections ...string) (kinds map[string]string, objects int, err error) {
 	kinds = map[string]string{}
 	marker := ""
 	for range 100 {
-		page := v1.Comparison{Page: v1.Page{Marker: marker}}
+		page := v1.Comparison{Protections: protections, Page: v1.Page{Marker: marker}}
 		if err := Compare(context.Background(), source.bucket("main"), target.bucket("ceph"), &page, func() bool { return true }); err != nil {
 			return nil, 0, err
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/s3"
@@ -17,8 +18,8 @@ type setting struct {
 	kind        string // of the difference
 	title       string
 	subresource string
-	root        string // the root element of its document
-	get, put    s3.Operation
+	root        string       // the root element of its document
+	get, put    s3.Operation // put is zero if the setting names resources of its server, and so is never copied
 	// summarize returns the value that both buckets must have, or "" if the setting is off.
 	summarize func(*configuration) string
 	// document enables the setting. If empty, the source's document is copied.
@@ -27,8 +28,14 @@ type setting struct {
 	isRule bool
 }
 
-// isRuleList reports whether the summary is only the number of rules.
-func (s *setting) isRuleList() bool { return s.kind == v1.DiffersCORS || s.kind == v1.DiffersLifecycle }
+// isList reports whether the summary omits the contents of the setting.
+func (s *setting) isList() bool {
+	return s.kind == v1.DiffersCORS || s.kind == v1.DiffersLifecycle || s.kind == v1.DiffersBucketTags
+}
+
+func findSetting(kind string) *setting {
+	return &settings[slices.IndexFunc(settings, func(s setting) bool { return s.kind == kind })]
+}
 
 // configuration has the compared elements of all settings' documents.
 type configuration struct {
@@ -43,6 +50,8 @@ type configuration struct {
 			Days, Years int
 		} `xml:"DefaultRetention"`
 	} `xml:"Rule"`
+
+	isEmpty bool
 }
 
 const namespace = ` xmlns="http://s3.amazonaws.com/doc/2006-03-01/"`
@@ -72,7 +81,29 @@ var settings = []setting{{
 	kind: v1.DiffersLifecycle, title: "lifecycle", subresource: "lifecycle", root: "LifecycleConfiguration",
 	get: s3.OpGetBucketLifecycleConfiguration, put: s3.OpPutBucketLifecycleConfiguration, isRule: true,
 	summarize: func(c *configuration) string { return summarizeRules(len(c.Rules)) },
+}, {
+	kind: v1.DiffersBucketTags, title: "the bucket's tags", subresource: "tagging", root: "Tagging",
+	get: s3.OpGetBucketTagging, put: s3.OpPutBucketTagging, summarize: summarizePresence,
+}, {
+	kind: v1.DiffersWebsite, title: "website", subresource: "website", root: "WebsiteConfiguration",
+	get: s3.OpGetBucketWebsite, summarize: summarizePresence,
+}, {
+	kind: v1.DiffersLogging, title: "server access logging", subresource: "logging", root: "BucketLoggingStatus",
+	get: s3.OpGetBucketLogging, summarize: summarizePresence,
+}, {
+	kind: v1.DiffersNotification, title: "notifications", subresource: "notification", root: "NotificationConfiguration",
+	get: s3.OpGetBucketNotificationConfiguration, summarize: summarizePresence,
+}, {
+	kind: v1.DiffersReplication, title: "replication", subresource: "replication", root: "ReplicationConfiguration",
+	get: s3.OpGetBucketReplication, summarize: summarizePresence,
 }}
+
+func summarizePresence(c *configuration) string {
+	if c.isEmpty {
+		return ""
+	}
+	return "set"
+}
 
 func summarizeStatus(status string) string {
 	if status == "Enabled" {
@@ -122,7 +153,7 @@ func (b *Bucket) read(ctx context.Context, s *setting) (value, error) {
 	switch code := r.Code(); {
 	case err != nil:
 		return value{}, err
-	case r.Status == http.StatusNotImplemented, r.Status == http.StatusNotFound && code != "" && code != "NoSuchBucket":
+	case r.Status == http.StatusNotImplemented, r.Status == http.StatusMethodNotAllowed, r.Status == http.StatusNotFound && code != "" && code != "NoSuchBucket":
 		return value{}, nil
 	case r.Status != http.StatusOK:
 		return value{}, b.describeFailure(purpose, r)
@@ -142,51 +173,93 @@ func (s *setting) parse(document []byte) (summary string, err error) {
 	if c.XMLName.Local != s.root {
 		return "", fmt.Errorf("the S3 server returned a document %.100s", c.XMLName.Local)
 	}
+	c.isEmpty = len(normalizeDocument(document)) == 0
 	return s.summarize(&c), nil
 }
 
 // isUnreadable reports whether the bucket may have a setting that the gateway cannot read.
-func (b *Bucket) isUnreadable(s *setting) bool {
-	return !b.Dialect.Routes(s.get) && !b.Dialect.Product.IsIdentified()
+func (b *Bucket) isUnreadable(get s3.Operation) bool {
+	return !b.Dialect.Routes(get) && !b.Dialect.Product.IsIdentified()
 }
 
-// notCompared is what no comparison covers.
-var notCompared = []string{"old versions", "tags", "ACLs", "the retention and legal holds of objects", "open multipart uploads"}
-
-const lostLocksWarning = "The bucket has Object Lock, and the locks of its objects are lost in the move. The copies have no retention date and no legal hold " +
-	"until you set them again."
-
-// compareSettings reports each setting that the target lacks, and each rule that only the target has.
-func compareSettings(ctx context.Context, source, target *Bucket, page *v1.Comparison) error {
-	page.NotCompared = append(page.NotCompared, notCompared...)
+// compareBuckets reports the differences that concern no single object.
+func compareBuckets(ctx context.Context, source, target *Bucket, page *v1.Comparison) error {
+	uncopied, err := source.listUncopied(ctx)
+	if err != nil {
+		return err
+	}
+	page.Differences = append(page.Differences, uncopied...)
 	for n := range settings {
-		s := &settings[n]
-		wanted, err := source.read(ctx, s)
+		if err := settings[n].compare(ctx, source, target, page); err != nil {
+			return err
+		}
+	}
+	for _, kind := range []string{v1.DiffersTags, v1.DiffersLocks} {
+		if slices.Contains(page.Protections, kind) && !source.isUnreadable(s3.OpGetObjectTagging) {
+			continue
+		}
+		page.NotCompared = append(page.NotCompared, kind)
+		protectors, err := newProtectors(ctx, source, target, []string{kind})
 		if err != nil {
 			return err
 		}
-		if s.kind == v1.DiffersObjectLock && wanted.summary != "" {
-			page.Warnings = append(page.Warnings, lostLocksWarning)
-		}
-		actual, err := target.read(ctx, s)
-		var expiring []string
-		if err == nil && s.kind == v1.DiffersLifecycle {
-			expiring, err = listOtherExpirations(wanted.document, actual.document)
-		}
-		switch {
-		case err != nil:
-			return err
-		case len(expiring) > 0:
-			detail := fmt.Sprintf("%s at %s, which can delete objects that %s retains", describeRules(expiring), target.Server, source.Server)
-			page.Differences = append(page.Differences, v1.Difference{Kind: v1.DiffersOtherLifecycle, Detail: detail})
-		case source.isUnreadable(s):
-			page.NotCompared = append(page.NotCompared, s.title+" (not known to be supported at "+source.Server+")")
-		case wanted.summary != actual.summary && (wanted.summary != "" || s.isRule):
-			detail := fmt.Sprintf("%s at %s, %s at %s", cmp.Or(wanted.summary, "off"), source.Server, cmp.Or(actual.summary, "off"), target.Server)
-			page.Differences = append(page.Differences, v1.Difference{Kind: s.kind, Detail: detail})
-		case wanted.summary != "" && s.isRuleList():
-			page.NotCompared = append(page.NotCompared, "the contents of "+s.title+" rules")
+		if len(protectors) > 0 && !protectors[0].targetHas {
+			page.Differences = append(page.Differences, v1.Difference{Kind: kind, Detail: protectors[0].describeUnsupported(), Permanent: true})
 		}
 	}
 	return nil
+}
+
+// compare reports a setting that the target lacks, and a rule or list that only the target has.
+func (s *setting) compare(ctx context.Context, source, target *Bucket, page *v1.Comparison) error {
+	wanted, err := source.read(ctx, s)
+	if err != nil {
+		return err
+	}
+	actual, err := target.read(ctx, s)
+	var expiring []string
+	if err == nil && s.kind == v1.DiffersLifecycle {
+		expiring, err = listOtherExpirations(wanted.document, actual.document)
+	}
+	if err != nil {
+		return err
+	}
+	d := v1.Difference{Kind: s.kind}
+	switch {
+	case len(expiring) > 0:
+		d.Kind = v1.DiffersOtherLifecycle
+		d.Detail = fmt.Sprintf("%s at %s, which can delete objects that %s retains", describeRules(expiring), target.Server, source.Server)
+	case source.isUnreadable(s.get):
+		page.NotCompared = append(page.NotCompared, s.title+" (not known to be supported at "+source.Server+")")
+		return nil
+	case s.isEqual(wanted, actual), wanted.summary == "" && !s.isRule && !s.isList():
+		return nil
+	default:
+		d.Detail = fmt.Sprintf("%s at %s, %s at %s", cmp.Or(wanted.summary, "off"), source.Server, cmp.Or(actual.summary, "off"), target.Server)
+		if obstacle := target.findObstacle(s, wanted, actual); obstacle != "" {
+			d.Detail += "; " + obstacle
+			d.Permanent = s.isRule
+		}
+	}
+	page.Differences = append(page.Differences, d)
+	return nil
+}
+
+func (s *setting) isEqual(a, b value) bool {
+	return a.summary == b.summary && (!s.isList() || hasSameRules(a.document, b.document))
+}
+
+// findObstacle returns why the bucket cannot get a setting that differs, or "".
+func (b *Bucket) findObstacle(s *setting, wanted, actual value) string {
+	switch {
+	case actual.summary != "":
+		return "the copy has its own, which is never replaced"
+	case s.put == 0:
+		return "it is never copied"
+	case !b.Dialect.Routes(s.put): // the server might execute another operation
+		return "the S3 server is not known to support it"
+	case s.kind == v1.DiffersLifecycle && b.Dialect.CheckLifecycle(wanted.document) != nil:
+		return "the S3 server would ignore a size, a tag or a number of versions, and delete more"
+	}
+	return ""
 }

@@ -20,6 +20,7 @@ type Page struct {
 	IsTruncated                          bool
 	NextContinuationToken, NextKeyMarker string
 	NextUploadID                         string `xml:"NextUploadIdMarker"`
+	NextVersionID                        string `xml:"NextVersionIdMarker"`
 
 	// EncodingType is url if the server has honored that request. XML cannot represent some characters of keys.
 	EncodingType string
@@ -33,6 +34,7 @@ type Entry struct {
 	VersionID               string `xml:"VersionId"`
 	UploadID                string `xml:"UploadId"`
 	Size, PartNumber        uint64
+	IsLatest                bool
 }
 
 // Modified parses LastModified. Only callers that need the time depend on its format.
@@ -77,6 +79,16 @@ func (p *Page) NextToken(token string) (string, error) {
 		return "", errors.New("the S3 server truncated the listing without a new continuation token")
 	}
 	return p.NextContinuationToken, nil
+}
+
+// AddVersionMarkers makes a query continue a listing of versions after this page. The zero Page adds nothing.
+func (p *Page) AddVersionMarkers(query url.Values) {
+	if p.NextKeyMarker != "" {
+		query.Set("key-marker", p.NextKeyMarker)
+	}
+	if p.NextVersionID != "" {
+		query.Set("version-id-marker", p.NextVersionID)
+	}
 }
 
 // HasObjects reports whether the page has an object, a version or a delete marker.

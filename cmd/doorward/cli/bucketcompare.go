@@ -14,16 +14,23 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 )
 
-// harmlessDifferences only cause a warning. Every other kind rejects a switch, also one that a newer gateway reports.
-var harmlessDifferences = []string{v1.DiffersFolder, v1.DiffersCORS, v1.DiffersLifecycle}
+// resolvableDifferences are the kinds that a switch removes, unless they are permanent. Every other kind except [v1.DiffersFolder]
+// rejects a switch, also one that a newer gateway reports.
+var resolvableDifferences = []string{v1.DiffersTags, v1.DiffersLocks, v1.DiffersRetention, v1.DiffersLifecycle}
+
+// copiedDifferences are the kinds that another copy removes.
+var copiedDifferences = []string{v1.DiffersMissing, v1.DiffersExtra, v1.DiffersContent, v1.DiffersMetadata}
 
 // differenceTitles describe the kinds of difference between objects.
 var differenceTitles = map[string]string{
-	v1.DiffersMissing:  "objects that the copy lacks",
-	v1.DiffersExtra:    "objects that only the copy has",
-	v1.DiffersContent:  "objects with other content",
-	v1.DiffersMetadata: "objects with other metadata",
-	v1.DiffersFolder:   "empty folder markers that the copy lacks",
+	v1.DiffersMissing:    "objects that the copy lacks",
+	v1.DiffersExtra:      "objects that only the copy has",
+	v1.DiffersContent:    "objects with other content",
+	v1.DiffersMetadata:   "objects with other metadata",
+	v1.DiffersTags:       "objects with other tags",
+	v1.DiffersLocks:      "objects with weaker locks",
+	v1.DiffersEncryption: "objects whose copy is not encrypted",
+	v1.DiffersFolder:     "empty folder markers that the copy lacks",
 }
 
 // maxExamples is the number of differences that are retained of each kind.
@@ -41,9 +48,10 @@ type comparisonSummary struct {
 }
 
 type differenceGroup struct {
-	Kind     string          `json:"kind"`
-	Count    int             `json:"count"`
-	Examples []v1.Difference `json:"examples"`
+	Kind      string          `json:"kind"`
+	Count     int             `json:"count"`
+	Permanent bool            `json:"permanent,omitempty"` // any of them
+	Examples  []v1.Difference `json:"examples"`
 }
 
 func (s *comparisonSummary) add(page *v1.Comparison) {
@@ -52,7 +60,11 @@ func (s *comparisonSummary) add(page *v1.Comparison) {
 	s.SizeOnly += page.SizeOnly
 	s.NotCompared = append(s.NotCompared, page.NotCompared...)
 	s.Warnings = slices.Compact(append(s.Warnings, page.Warnings...)) // each page can repeat the last warning
-	for _, d := range page.Differences {
+	s.addDifferences(page.Differences)
+}
+
+func (s *comparisonSummary) addDifferences(all []v1.Difference) {
+	for _, d := range all {
 		at := slices.IndexFunc(s.Differences, func(g differenceGroup) bool { return g.Kind == d.Kind })
 		if at < 0 {
 			at = len(s.Differences)
@@ -60,33 +72,47 @@ func (s *comparisonSummary) add(page *v1.Comparison) {
 		}
 		g := &s.Differences[at]
 		g.Count++
+		g.Permanent = g.Permanent || d.Permanent
 		if len(g.Examples) < maxExamples {
 			g.Examples = append(g.Examples, d)
 		}
 	}
 }
 
-// listRejected returns the kinds of difference that are neither harmless nor accepted.
-func (s *comparisonSummary) listRejected(accepted ...string) (kinds []string) {
+// listRejected returns the kinds of difference that reject a switch, which would remove the resolved ones.
+func (s *comparisonSummary) listRejected(resolved []string, accepted ...string) (kinds []string) {
 	for _, g := range s.Differences {
-		if !slices.Contains(harmlessDifferences, g.Kind) && !slices.Contains(accepted, g.Kind) {
+		isResolved := slices.Contains(resolved, g.Kind) && !g.Permanent
+		if g.Kind != v1.DiffersFolder && !isResolved && !slices.Contains(accepted, g.Kind) {
 			kinds = append(kinds, g.Kind)
 		}
 	}
 	return kinds
 }
 
-// compareBucket runs a comparison with a progress line, and calls each with every page.
-func (a *app) compareBucket(ctx context.Context, c *client.Client, m *bucketMove, each func(*v1.Comparison) error) (*comparisonSummary, error) {
+// listNeeded returns the kinds that a switch needs accepted even after a complete copy.
+func (s *comparisonSummary) listNeeded() []string {
+	return s.listRejected(resolvableDifferences, copiedDifferences...)
+}
+
+// compareBucket runs a comparison with a progress line, and calls each with every page. protections are among tags and locks.
+func (a *app) compareBucket(ctx context.Context, c *client.Client, m *bucketMove, protections []string, each func(*v1.Comparison) error) (*comparisonSummary, error) {
+	var with []v1.Value
+	for _, kind := range protections {
+		with = append(with, v1.Flag{Name: kind}.Is(true))
+	}
 	summary := &comparisonSummary{Differences: []differenceGroup{}, NotCompared: []string{}}
 	bar := a.progress("comparing", 0, func(n int64) string { return fmt.Sprint(n, " objects") })
 	defer bar.end()
 	bar.add(0)
 	err := c.CompareBucket(ctx, m.gateway, m.bucket, m.target, func(page *v1.Comparison) error {
+		if !slices.Equal(page.Protections, protections) {
+			return errors.New("the node or the gateway cannot compare tags and locks: upgrade it")
+		}
 		summary.add(page)
 		bar.add(page.Objects)
 		return each(page)
-	})
+	}, with...)
 	return summary, err
 }
 
@@ -95,10 +121,25 @@ func (a *app) reportComparison(s *comparisonSummary) {
 		a.say("Warning: the S3 server %s does not have the bucket %s.", s.Source, s.Bucket)
 	}
 	a.say("Compared %d objects at %s with %s.", s.Objects, s.Source, s.Target)
+	a.reportDifferences(s)
+	if s.SizeOnly > 0 {
+		a.say("Objects compared by size and time only, because they are encrypted, have several parts or were written as files: %d.", s.SizeOnly)
+	}
+	if len(s.NotCompared) > 0 {
+		a.say("Not compared: %s.", strings.Join(s.NotCompared, ", "))
+	}
+	for _, warning := range s.Warnings {
+		a.say("Warning: %s", warning)
+	}
+}
+
+func (a *app) reportDifferences(s *comparisonSummary) {
 	for _, g := range s.Differences {
 		label := "Difference"
-		if slices.Contains(harmlessDifferences, g.Kind) {
+		if g.Kind == v1.DiffersFolder {
 			label = "Warning"
+		} else if slices.Contains(resolvableDifferences, g.Kind) && !g.Permanent {
+			label = "Not copied yet"
 		}
 		if g.Examples[0].Key == "" {
 			a.say("%s (%s): %s", label, g.Kind, g.Examples[0].Detail)
@@ -109,14 +150,12 @@ func (a *app) reportComparison(s *comparisonSummary) {
 			a.say("  %s", strings.TrimSuffix(d.Key+": "+d.Detail, ": "))
 		}
 	}
-	if s.SizeOnly > 0 {
-		a.say("Objects compared by size and time only, because they are encrypted, have several parts or were written as files: %d.", s.SizeOnly)
-	}
-	if len(s.NotCompared) > 0 {
-		a.say("Not compared: %s.", strings.Join(s.NotCompared, ", "))
-	}
-	for _, warning := range s.Warnings {
-		a.say("Warning: %s", warning)
+}
+
+// reportNeeded prints a line that doorward-move-buckets reads.
+func (a *app) reportNeeded(s *comparisonSummary) {
+	if kinds := s.listNeeded(); len(kinds) > 0 {
+		a.say("The switch needs --accept %s", strings.Join(kinds, ","))
 	}
 }
 
@@ -131,8 +170,9 @@ func newBucketCompare(a *app) *cobra.Command {
 		Short: "Compare a bucket with its copy at another S3 server",
 		Long: `Compare a bucket with its copy at another S3 server, as ` + "`doorward bucket switch`" + ` does. The bucket
 need not be frozen. A gateway compares the keys, sizes, checksums and settings, and the metadata
-of objects that may be newer than their copy. The exit status is 4 if ` + "`switch --apply-rules`" + `
-would be rejected.
+of objects that may be newer than their copy. For a frozen bucket, it also compares tags and
+locks. The command names the kinds that the switch will need accepted. The exit status is 4 if
+the switch would be rejected for another kind than hidden and versions.
 
 With --keys, the command prints the key of each object that differs, for rclone's option
 --files-from-raw, and differences do not change the exit status.`,
@@ -142,10 +182,13 @@ With --keys, the command prints the key of each object that differs, for rclone'
 				return err
 			}
 			each := func(*v1.Comparison) error { return nil }
+			var protections []string
 			if keys {
 				each = a.printDifferingKeys
+			} else if m.location.Frozen {
+				protections = []string{v1.DiffersTags, v1.DiffersLocks}
 			}
-			summary, err := a.compareBucket(ctx, c, &m, each)
+			summary, err := a.compareBucket(ctx, c, &m, protections, each)
 			if err != nil {
 				return err
 			}
@@ -154,7 +197,8 @@ With --keys, the command prints the key of each object that differs, for rclone'
 			} else {
 				a.reportComparison(summary)
 			}
-			if err == nil && !keys && len(summary.listRejected(v1.DiffersRetention)) > 0 {
+			a.reportNeeded(summary)
+			if err == nil && !keys && len(summary.listRejected(resolvableDifferences, v1.DiffersHidden, v1.DiffersVersions)) > 0 {
 				err = errCopyDiffers
 			}
 			return err
@@ -170,7 +214,7 @@ func (a *app) printDifferingKeys(page *v1.Comparison) error {
 	}
 	var lines strings.Builder
 	for _, d := range page.Differences {
-		if d.Key != "" && d.Kind != v1.DiffersFolder {
+		if slices.Contains(copiedDifferences, d.Kind) {
 			lines.WriteString(encodeForRclone(d.Key) + "\n")
 		}
 	}

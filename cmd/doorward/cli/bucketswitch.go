@@ -14,11 +14,11 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
+// unverified is the value of --accept for a switch without a gateway that has both servers.
+const unverified = "unverified"
+
 // acceptableDifferences are the values of --accept.
-var acceptableDifferences = []string{
-	v1.DiffersMissing, v1.DiffersExtra, v1.DiffersContent, v1.DiffersMetadata,
-	v1.DiffersVersioning, v1.DiffersObjectLock, v1.DiffersRetention, v1.DiffersEncryption, v1.DiffersOtherLifecycle,
-}
+var acceptableDifferences = append(slices.Clip(v1.AcceptableDifferences), unverified)
 
 // bucketSwitch holds the arguments and flags of the command.
 type bucketSwitch struct {
@@ -34,15 +34,17 @@ func newBucketSwitch(a *app) *cobra.Command {
 		Short: "Verify the copy of a frozen bucket, and serve it from another S3 server",
 		Long: `Serve a frozen bucket from another S3 server, and accept writes again. A gateway first compares
 the bucket with its copy, as ` + "`doorward bucket compare`" + ` does. A difference or a failed listing
-rejects the switch, and the bucket stays frozen. Only if no gateway has both servers is the
-bucket switched without verification. If gateways are connected, one must have the target; for
-a target that only a sidecar serves, add --force.
+rejects the switch, and the bucket stays frozen. If nothing else differs, the copy gets the
+bucket's tags, locks, default retention and lifecycle rules. With --force, or if missing, extra
+or content is accepted, the copy may be the newer one, and is not changed.
+
+If no gateway has both servers, the switch needs --accept unverified. If gateways are
+connected, one must have the target; for a target that only a sidecar serves, add --force.
 
 The command copies no objects. The owner, the policy and the limits stay. The copy at the
-previous server remains, but is no longer served. Old versions, tags and the locks of objects
-are lost, and open multipart uploads must start again.`,
-		Example: `  doorward bucket switch photos ceph --apply-rules
-  doorward bucket switch photos ceph --accept encryption`,
+previous server remains, but is no longer served. Open multipart uploads must start again.`,
+		Example: `  doorward bucket switch photos ceph
+  doorward bucket switch photos ceph --accept hidden,versions`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			s.bucket, s.target = parseBucketName(args[0]), args[1]
 			return a.switchBucket(ctx, c, &s)
@@ -50,7 +52,7 @@ are lost, and open multipart uploads must start again.`,
 	}
 	flags := cmd.Flags()
 	flags.BoolVar(&s.force, "force", false, "switch a bucket that is not frozen, because the other server already has all of its data")
-	flags.BoolVar(&s.applyRules, "apply-rules", false, "give the verified copy the bucket's default retention and lifecycle rules")
+	flags.BoolVar(&s.applyRules, "apply-rules", true, "give the verified copy the bucket's default retention and lifecycle rules")
 	flags.StringSliceVar(&s.accepted, "accept", nil, "switch despite these `KINDS` of difference, separated by commas: "+strings.Join(acceptableDifferences, ", "))
 	return cmd
 }
@@ -73,16 +75,13 @@ func (a *app) switchBucket(ctx context.Context, c *client.Client, s *bucketSwitc
 	if err != nil && !isUnverified {
 		return err
 	}
+	if isUnverified && !slices.Contains(s.accepted, unverified) {
+		return withHint(fmt.Errorf("the bucket was not switched, because its copy cannot be verified: %w", client.ErrNoCommonGateway),
+			"Add both servers to one gateway. To switch without a comparison, and without tags, locks and rules, add --accept %s.", unverified)
+	}
 	meta, failed := client.Change(ctx, seen, v1.PlaceBucket, v1.Placement{Backend: s.target, Force: s.force}, v1.BucketName.Is(s.bucket))
 	failed = hintOn(iam.PreconditionFailed, failed, "The bucket was changed during the comparison. Repeat the command.")
-	if err := a.done(meta, failed, "switched", s.bucket, "bucket %s: served from %s", s.bucket, s.target); err != nil {
-		return err
-	}
-	if isUnverified {
-		a.say("Warning: the copy was not verified, because %s.", err)
-		a.say("Versioning, Object Lock, encryption, rules, old versions and tags do not move by themselves, and the locks of objects are lost. At MinIO, an object such as item hides item/image from listings, and so from copies.")
-	}
-	return nil
+	return a.done(meta, failed, "switched", s.bucket, "bucket %s: served from %s", s.bucket, s.target)
 }
 
 // verifySwitch returns an error unless clients lose nothing by the switch, except what the operator accepts.
@@ -102,29 +101,7 @@ func (a *app) verifySwitch(ctx context.Context, c, seen *client.Client, s *bucke
 	if err := a.confirmFreeze(ctx, seen, s); err != nil {
 		return err
 	}
-	summary, err := a.compareBucket(ctx, c, &s.bucketMove, func(page *v1.Comparison) error {
-		if !page.Frozen && !s.force {
-			return errors.New("it was unfrozen during the comparison")
-		}
-		return nil
-	})
-	if err != nil {
-		return withHint(fmt.Errorf("the bucket was not switched: %w", err), "Fix the cause and repeat the command, or cancel the move: doorward bucket unfreeze %s", s.bucket)
-	}
-	a.reportComparison(summary)
-	accepted := slices.Clone(s.accepted)
-	if summary.SourceMissing && s.force { // the record names the wrong server
-		accepted = append(accepted, v1.DiffersExtra)
-	}
-	if s.applyRules && !summary.SourceMissing && len(summary.listRejected(append(accepted, v1.DiffersRetention)...)) == 0 {
-		result, err := c.PrepareBucket(ctx, s.gateway, s.bucket, v1.NewPreparation{Backend: s.target, Rules: true})
-		if err != nil {
-			return err
-		}
-		a.reportPreparation(&result)
-		accepted = append(accepted, result.Applied...)
-	}
-	return rejectDifferences(summary, summary.listRejected(accepted...))
+	return a.completeCopy(ctx, c, s)
 }
 
 // isTargetUnserved reports whether gateways are running, and none has the target. Sidecars do not report their server, so with
@@ -153,22 +130,4 @@ func (a *app) confirmFreeze(ctx context.Context, seen *client.Client, s *bucketS
 		return errors.New("the bucket has just been switched by another command")
 	}
 	return nil
-}
-
-func rejectDifferences(summary *comparisonSummary, kinds []string) error {
-	if len(kinds) == 0 {
-		return nil
-	}
-	remedy := "Give the copy the same settings; --apply-rules sets the default retention."
-	if slices.ContainsFunc(kinds, func(kind string) bool { return differenceTitles[kind] != "" }) {
-		remedy = "If " + summary.Source + " has the current objects, copy again: `" + catchUpCommand(&summary.Move) + "`."
-	}
-	for _, g := range summary.Differences {
-		if g.Kind == v1.DiffersOtherLifecycle && slices.Contains(kinds, g.Kind) {
-			remedy = "With the server's own key, delete " + g.Examples[0].Detail +
-				". Delete the copy's other lifecycle rules too, so that --apply-rules copies the current ones. " + remedy
-		}
-	}
-	return withHint(fmt.Errorf("the bucket was not switched: %w", errCopyDiffers),
-		"%s To switch despite the differences, add --accept %s. To cancel: doorward bucket unfreeze %s", remedy, strings.Join(kinds, ","), summary.Bucket)
 }
