@@ -82,7 +82,7 @@ type Host struct {
 	wake       chan struct{} // capacity 1: the store's authorities may be others
 	heeded     pki.Trust     // those that it was said of last
 
-	nodesWriter, unreportedWriter durable.Background
+	nodesWriter, unreportedWriter, usageWriter durable.Background
 
 	counted atomic.Uint64 // decisions at the last report
 	at      atomic.Int64  // when that was, nanoseconds since 1970
@@ -230,9 +230,11 @@ func (h *Host) Run(ctx context.Context) error {
 		defer cancel()
 		renewal = h.renew(ctx)
 	})
+	h.usageWriter.Run(h.restoreUsage)
 	err := h.authorizer.Run(ctx)
 	cancel()
 	wg.Wait()
+	h.usageWriter.Run(h.saveUsage)
 	h.recordStop()
 	return errors.Join(unlessDone(err), unlessDone(renewal))
 }

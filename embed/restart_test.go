@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/doorward/doorward/iam"
 )
 
 // runOnce opens a host and stops it in order.
@@ -48,5 +50,34 @@ func TestOnlyTheOwnKeyIsRepairedAfterFSGroup(t *testing.T) {
 		if _, err := runOnce(t, config); (err == nil) != isRepaired {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+func TestUnsentUsageOutlastsAStopAndIsNeverQueuedTwice(t *testing.T) {
+	config := Config{Nodes: []string{"127.0.0.1:1"}, Name: "s3-1", State: t.TempDir(), Plain: true}
+	rows := []iam.Usage{{Hour: 500_000, Account: iam.FirstAccount, Bucket: "b", Principal: "arn:aws:iam::0:user/a", Kind: iam.UsageWrite, Requests: 3, Sent: 1 << 60}}
+	open := func() *Host {
+		h, err := Open(t.Context(), config)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return h
+	}
+	stopped, stop := context.WithCancel(t.Context())
+	stop()
+	for _, used := range [][]iam.Usage{rows, nil} {
+		h := open()
+		h.authorizer.UsageUnsent(used)
+		if err := h.Run(stopped); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, want := range [][]iam.Usage{rows, nil} { // each process crashes
+		h := open()
+		h.restoreUsage()
+		if got := h.authorizer.Usage(10); !slices.Equal(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+		_ = h.lock.Close()
 	}
 }

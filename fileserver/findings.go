@@ -34,6 +34,7 @@ const (
 	DiskFull             = "disk_full"
 	DiskSpaceLow         = "disk_space_low"
 	FileAccessStalled    = "file_access_stalled"
+	FilesDamaged         = "files_damaged"
 	GroupLookupFailed    = "group_lookup_failed"
 	LetterCaseIgnored    = "letter_case_ignored"
 	PartsNotRemoved      = "parts_not_removed"

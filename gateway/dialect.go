@@ -57,6 +57,10 @@ func (s *backendServer) newDialect(name compat.Product, release int) *dialect {
 	return d
 }
 
+func (d *dialect) verifiesAllChecksums() bool {
+	return d.checksums && (d.IsBuiltIn || d.Product == compat.AmazonS3)
+}
+
 func valueOr(setting *bool, known bool) bool {
 	if setting != nil {
 		return *setting

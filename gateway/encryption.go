@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"fmt"
+	"net/http"
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/gateway/compat"
@@ -12,13 +13,10 @@ const (
 	aes256           = "AES256"
 )
 
-// AES256Mode is what happens to a write that requests AES256 (SSE-S3) from a backend that ignores it. Many tools request
-// AES256 by default, so the zero value is [AES256Warn].
+// AES256Mode is what happens to a write that requests AES256 (SSE-S3) from a backend that ignores it. The zero value is [AES256Reject].
 type AES256Mode string
 
 const (
-	// AES256Warn forwards the write, and adds a warning to the gateway's status.
-	AES256Warn AES256Mode = "warn"
 	// AES256DisksEncrypted forwards the write: the operator declares that the backend's disks are encrypted.
 	AES256DisksEncrypted AES256Mode = "disks_encrypted"
 	// AES256Reject rejects the write with status 501.
@@ -28,10 +26,10 @@ const (
 // Validate returns an error for an unknown mode.
 func (m AES256Mode) Validate() error {
 	switch m {
-	case "", AES256Warn, AES256DisksEncrypted, AES256Reject:
+	case "", AES256DisksEncrypted, AES256Reject:
 		return nil
 	}
-	return fmt.Errorf("%q is unknown: want %s, %s or %s", string(m), AES256Warn, AES256DisksEncrypted, AES256Reject)
+	return fmt.Errorf("%q is unknown: want %s or %s", string(m), AES256DisksEncrypted, AES256Reject)
 }
 
 // checkAES256 applies the mode to a write. Other kinds of encryption have been checked before.
@@ -40,20 +38,10 @@ func (x *exchange) checkAES256() error {
 	if !x.operation.Has(s3.StoresMetadata) || x.server.Capabilities.Has(x.operation, compat.SSES3) || s.config.AES256 == AES256DisksEncrypted || !x.fields().HasValue(encryptionHeader, aes256) {
 		return nil
 	}
-	if s.config.AES256 == AES256Reject {
-		return x.guard.CheckFeature(compat.SSES3, encryptionHeader+": "+aes256)
+	remedy := "encrypt the server's disks, and set the gateway's aes256_requests: " + string(AES256DisksEncrypted)
+	if x.server.Product == compat.Middleware {
+		remedy = x.server.Product.DescribeRemedy(compat.SSES3.Group()) + " if the objects are encrypted"
 	}
-	if s.ignoredAES256.CompareAndSwap(false, true) {
-		s.config.Logger.Warn("a client requested AES256 encryption, which the S3 server is not known to apply",
-			"operation", x.operation.Name(), "bucket", x.decision.Bucket, "principal", x.decision.Principal)
-	}
-	return nil
-}
-
-// encryptionWarning returns the cause of [health.EncryptionIgnored], or "".
-func (s *backendServer) encryptionWarning() string {
-	if !s.ignoredAES256.Load() {
-		return ""
-	}
-	return "clients request AES256 encryption, which the S3 server is not known to apply"
+	return newS3Error(s3.NotImplemented, http.StatusNotImplemented,
+		"The S3 server is not known to apply "+encryptionHeader+": "+aes256+". Omit it, or ask the operator to "+remedy+".")
 }

@@ -40,6 +40,7 @@ var fileServerConditions = map[string]*health.Condition{
 	health.DirectoryUnavailable.Code: health.DirectoryUnavailable,
 	health.DirectoriesUnserved.Code:  health.DirectoriesUnserved,
 	health.FileAccessStalled.Code:    health.FileAccessStalled,
+	health.FilesDamaged.Code:         health.FilesDamaged,
 	health.GroupLookupFailed.Code:    health.GroupLookupFailed,
 	health.LetterCaseIgnored.Code:    health.LetterCaseIgnored,
 	health.PartsNotRemoved.Code:      health.PartsNotRemoved,

@@ -1,6 +1,8 @@
 package gateway
 
 import (
+	"context"
+	"errors"
 	"net/http"
 	"time"
 
@@ -10,8 +12,8 @@ import (
 	"github.com/doorward/doorward/sidecar"
 )
 
-// A client chooses when its body ends, and thus when the S3 server acts on a decision. This file keeps a request from outlasting a
-// revocation in that way.
+// A client chooses when its body ends, and thus when the S3 server acts on a decision. It also chooses how long a download takes.
+// This file keeps a request from outlasting a revocation in these ways.
 
 const (
 	// slowRequest is the age of a request from which its decision is repeated or confirmed.
@@ -64,7 +66,12 @@ func (x *exchange) confirmUpload() error {
 	if !x.isSlow() {
 		return nil
 	}
-	first, ctx := &x.decision, x.in.Context()
+	return x.confirm(x.in.Context())
+}
+
+// confirm returns an error if the request's credential was revoked, or else if its bucket has another owner.
+func (x *exchange) confirm(ctx context.Context) error {
+	first := &x.decision
 	credential := first.Provenance.Unpack()
 	credential.Account, credential.AccessKey = string(first.Account), string(first.AccessKey)
 	q := newBucketQuery(first.Bucket)
@@ -88,6 +95,34 @@ func (x *exchange) confirmUpload() error {
 		}
 	}
 	return errUnconfirmed
+}
+
+// downloadInterval is the time between two confirmations of a running download.
+const downloadInterval = 5 * time.Second
+
+// watchDownload breaks the response once its credential is revoked. An unavailable sidecar breaks nothing.
+func (x *exchange) watchDownload() (stop func()) {
+	ctx, cancel := context.WithCancel(x.in.Context())
+	done := make(chan struct{})
+	timer := time.AfterFunc(downloadInterval, func() {
+		defer close(done)
+		for ctx.Err() == nil {
+			if e, ok := errors.AsType[*sigv4.Error](x.confirm(ctx)); ok && e.Code == iam.AccessDenied && e != errOwnerChanged {
+				_ = http.NewResponseController(x.out).SetWriteDeadline(time.Unix(1, 0)) // also fails a blocked write or splice
+				return
+			}
+			select {
+			case <-ctx.Done():
+			case <-time.After(downloadInterval):
+			}
+		}
+	})
+	return func() {
+		cancel()
+		if !timer.Stop() {
+			<-done
+		}
+	}
 }
 
 // rejectUpload records an error of [exchange.confirmUpload], and returns it.

@@ -283,3 +283,38 @@ func TestNoPartOfTheEndOfARejectedUploadCanBeRead(t *testing.T) {
 		t.Errorf("the server got %q", sent)
 	}
 }
+
+func TestOnlyARevocationEndsADownload(t *testing.T) {
+	t.Parallel()
+	const size = 64 << 20
+	front := front(t, &server{answer: func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/large") {
+			w.Header().Set("Content-Length", fmt.Sprint(size))
+			_, _ = w.Write(make([]byte, size))
+		}
+	}})
+	for _, name := range []string{"revoked-reader", "honest-reader"} {
+		t.Run(name, func(t *testing.T) {
+			as := user(t, name, everything)
+			response, err := http.DefaultClient.Do(request(t, as, "GET", front, "/bucket/large", sigv4.UnsignedPayload, nil))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer response.Body.Close()
+			isRevoked := name == "revoked-reader"
+			if isRevoked {
+				deleteKey(t, name, as)
+			}
+			// The reader is slow until its download breaks, or has outlasted two confirmations.
+			var received, n int64
+			for began := time.Now(); err == nil && time.Since(began) < 5*downloadInterval/2; time.Sleep(50 * time.Millisecond) {
+				n, err = io.CopyN(io.Discard, response.Body, 100<<10)
+				received += n
+			}
+			rest, _ := io.Copy(io.Discard, response.Body)
+			if isRevoked == (received+rest == size) {
+				t.Errorf("%d bytes were received: %v", received+rest, err)
+			}
+		})
+	}
+}

@@ -44,6 +44,8 @@ func TestOnlyListedOperationsAndFeaturesReachTheBackend(t *testing.T) {
 		latin1      = `<?xml version="1.0" encoding="ISO-8859-1"?>`
 		eventHold   = `<Retention xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><EventHold>ON</EventHold></Retention>`
 		lockRule    = "<ObjectLockConfiguration><Rule><DefaultRetention>%s</DefaultRetention></Rule></ObjectLockConfiguration>"
+		mfa         = "<VersioningConfiguration><Status>Enabled</Status><MfaDelete>%s</MfaDelete></VersioningConfiguration>"
+		date        = "Thu, 01 Jan 2015 00:00:00 GMT"
 		defaultHold = "<DefaultEventHold><Years>7</Years></DefaultEventHold>"
 	)
 	for _, row := range []struct {
@@ -110,6 +112,20 @@ func TestOnlyListedOperationsAndFeaturesReachTheBackend(t *testing.T) {
 		{server: "MinIO", request: "PUT /b1?object-lock", body: fmt.Sprintf(lockRule, defaultHold), supports: []string{"event-hold"}},
 		{server: "MinIO", request: "PUT /b1/k", body: eventHold},
 
+		{server: "MinIO", request: "PUT /b1?versioning", body: fmt.Sprintf(mfa, "Enabled"), rejected: "mfa-delete"},
+		{server: "MinIO", request: "PUT /b1?versioning", body: latin1 + fmt.Sprintf(mfa, "\n Enabled"), rejected: "mfa-delete"},
+		{server: "MinIO", request: "PUT /b1?versioning", body: fmt.Sprintf(mfa, "Disabled")},
+		{server: pacific, request: "PUT /b1?versioning", body: fmt.Sprintf(mfa, "Enabled")},
+		{server: "VERSITYGW", request: "PUT /b1", fields: []string{"X-Amz-Bucket-Object-Lock-Enabled", "true"}, rejected: "object-lock"},
+		{server: "VERSITYGW", request: "PUT /b1", fields: []string{"X-Amz-Bucket-Object-Lock-Enabled", "true"}, supports: []string{"object-lock"}},
+		{server: "VERSITYGW", request: "PUT /b1", fields: []string{"X-Amz-Bucket-Object-Lock-Enabled", "false"}},
+		{server: "MinIO", request: "PUT /b1", fields: []string{"X-Amz-Bucket-Object-Lock-Enabled", "true"}},
+
+		{server: "MinIO", request: "PUT /b1/k", fields: []string{"If-Unmodified-Since", date}, rejected: "if-unmodified-since"},
+		{server: "MinIO", request: "DELETE /b1/k", fields: []string{"If-Unmodified-Since", date}, rejected: "if-unmodified-since"},
+		{server: "MinIO", request: "PUT /b1/k", fields: []string{"If-Unmodified-Since", date}, supports: []string{"if-unmodified-since"}},
+		{server: "MinIO", request: "GET /b1/k", fields: []string{"If-Unmodified-Since", date}},
+		{server: "MinIO", request: "GET /b1?lifecycle&withUpdatedAt=true"},
 		{server: reef, request: "DELETE /b1/k", fields: []string{"If-Match", `"e"`}, rejected: "conditional_writes"},
 		{server: tentacle, request: "DELETE /b1/k", fields: []string{"If-Match", `"e"`}},
 		{server: "MinIO", request: "DELETE /b1/k?uploadId=u", fields: []string{"X-Amz-If-Match-Initiated-Time", "x"}, rejected: "AbortMultipartUpload"},

@@ -33,9 +33,7 @@ type Field = struct{ Name, Value string }
 
 // Form is what comes before the file. Only Read makes one.
 type Form struct {
-	fields   []Field
-	fileName string
-	extended string // the name of the file in filename*=, where that is another
+	fields []Field
 }
 
 // Is reports whether a Content-Type is that of a browser form. The whole media
@@ -65,8 +63,7 @@ func Read(contentType string, body io.Reader) (f *Form, file io.Reader, err erro
 			return nil, nil, err
 		}
 		if name == "file" {
-			f.fileName, f.extended = fileName, extended
-			return f, part, f.checkKey()
+			return f, part, f.expandFileName(fileName, extended)
 		}
 		value, err := io.ReadAll(io.LimitReader(part, int64(left)+1))
 		if err != nil {
@@ -144,16 +141,6 @@ func withoutStars(line string) string {
 
 func lastElement(path string) string { return path[strings.LastIndexAny(path, `/\`)+1:] }
 
-// checkKey refuses a key that servers could complete in two ways.
-func (f *Form) checkKey() error {
-	if key, _ := f.Field("key"); f.extended != f.fileName && strings.Contains(key, fileNameMark) {
-		return iam.Errorf(malformed, "The form's key has ${filename}, and the file has two names, %q and %q.", f.fileName, f.extended)
-	}
-	return nil
-}
-
-const fileNameMark = "${filename}"
-
 // Fields returns the fields in their order, names in lower case.
 func (f *Form) Fields() []Field { return f.fields }
 
@@ -167,9 +154,8 @@ func (f *Form) Field(name string) (value string, ok bool) {
 	return "", false
 }
 
-// Key returns the object key: the field of that name, ${filename} replaced by the
-// name of the file. It is not percent-encoded.
+// Key returns the object key. It is not percent-encoded.
 func (f *Form) Key() string {
 	key, _ := f.Field("key")
-	return strings.ReplaceAll(key, fileNameMark, f.fileName)
+	return key
 }

@@ -110,7 +110,7 @@ func FuzzForm(f *testing.F) {
 			found := false
 			for name, values := range whole.Value {
 				for _, value := range values {
-					found = found || strings.ToLower(name) == field.Name && value == field.Value
+					found = found || strings.ToLower(name) == field.Name && (value == field.Value || strings.Contains(value, fileNameMark))
 				}
 			}
 			for name := range whole.File { // a field that has a file name

@@ -184,6 +184,9 @@ bucket key etag Version`
 // listMetadata asks MinIO to add the metadata and tags of each object to a list. Other servers ignore it.
 const listMetadata = "metadata"
 
+// lifecycleTime asks MinIO when the lifecycle rules were changed. mc always sends it, and works without the answer.
+const lifecycleTime = "withUpdatedAt"
+
 // presignedHeaders describe an upload. Presigning clients, such as version 2 of the AWS SDK for JavaScript, move them into the query.
 var presignedHeaders = [...]string{"Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language", "Content-Md5", "Content-Type"}
 

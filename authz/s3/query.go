@@ -59,7 +59,7 @@ func (r *Result) readOther(name, raw string) error {
 	switch {
 	case PresignedHeader(name) != "": // no condition key and no subresource
 		return cmp.Or(checkSemicolons(name, raw), r.checkForm(name, raw))
-	case name == listMetadata && r.reads && r.request.QueryFiltered:
+	case (name == listMetadata || name == lifecycleTime) && r.reads && r.request.QueryFiltered:
 		return nil
 	}
 	return r.checkUnknown(name, raw)

@@ -40,15 +40,6 @@ func formRefusal(err error) *Error {
 	return errorf(e.Code, "%s", e.Message)
 }
 
-// value is a field as conditions see it.
-func (f *Form) value(name string) (string, bool) {
-	if name == "key" {
-		_, ok := f.Field(name)
-		return f.Key(), ok
-	}
-	return f.Field(name)
-}
-
 // File returns the content of the file part, readable once the form is verified.
 // It ends with io.EOF only if the length is within every content-length-range of
 // the policy; any other end is an *Error, and nothing that was read before may

@@ -219,7 +219,7 @@ func uncovered(name string) bool {
 func (p postCondition) holds(c *Credential) bool {
 	value, ok := c.form.bucket, true
 	if p.field != "bucket" {
-		value, ok = c.form.value(p.field)
+		value, ok = c.form.Field(p.field)
 	}
 	switch {
 	case !ok:

@@ -19,8 +19,8 @@ backend_key_file: /etc/doorward/backend.key
 #payload_verification:
 # Operations and groups that the S3 server supports beyond those known for it, such as [versioning, tags].
 #backend_supports: []
-# Writes that request AES256 from an S3 server that ignores it: warn, disks_encrypted or reject.
-#aes256_requests: warn
+# Writes that request AES256 from an S3 server that ignores it: reject, or disks_encrypted to store them.
+#aes256_requests: reject
 # On a shared file system, also measure the operator's buckets without a quota. That reads all their folders.
 #measure_all_buckets: false
 # Measure only the buckets that count toward a quota. Cloud providers bill each listing.

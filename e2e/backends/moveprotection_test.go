@@ -110,6 +110,7 @@ func moveThereAndBack(t *testing.T, m *moveSite) {
 	wantProtection(true)
 
 	gateway.do(t, object("DELETE", "photos/public", "").with("tagging", ""))
+	wantProtection(false)
 	follow(strings.NewReplacer("photos ceph", "photos main", "minio:photos ceph:photos", "ceph:photos minio:photos").Replace(strings.Join(blocks[1:], "")))
 	m.wantPlacement(t, "photos", "main false")
 	wantProtection(false)

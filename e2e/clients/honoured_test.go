@@ -146,7 +146,7 @@ func TestNoFieldIsIgnored(t *testing.T) {
 			direct.S3 = behind.start(t, key)
 			where, as := direct, signer(key)
 			if os.Getenv("DOORWARD_DIRECT") == "" {
-				where.S3, as = startGateway(t, direct.S3, key, "--aes256-requests", "reject"), signer(inside.root)
+				where.S3, as = startGateway(t, direct.S3, key), signer(inside.root)
 			}
 			s := &shelf{T: t, where: where, as: as, bucket: "honours-" + behind.name}
 			s.must("PUT", "", "")

@@ -81,17 +81,29 @@ func (b *Backend) assemble(u *upload, object location, in *s3.CompleteMultipartU
 	return content, string(all[versionIDAttribute]), err
 }
 
+// defaultKind is the checksum of an object whose upload names no algorithm.
+var defaultKind = checksum.Sum{Algorithm: checksum.Default, Type: string(types.ChecksumTypeFullObject)}
+
 // describeObject checks a completion, and returns the description and the attributes of its object.
 func (b *Backend) describeObject(u *upload, in *s3.CompleteMultipartUploadInput) (multipart.Content, attributes, error) {
 	var parts []multipart.Content
-	kind := u.attributes.checksum()
+	var entries []byte
+	kind, hasTables := u.attributes.checksum(), true
+	if given := checksum.In(in).Algorithm; kind.Algorithm == "" && given == checksum.Default {
+		kind = defaultKind
+	}
 	content, err := multipart.Check(in, kind, func(number int32) (multipart.Content, error) {
-		p, err := b.describePart(u.part(number))
-		parts = append(parts, p)
-		return p, err
+		f, err := b.loadPart(u.part(number))
+		if err != nil {
+			return multipart.Content{}, err
+		}
+		own, isIntact := b.readIntactEntries(f.attributes, countBlocks(f.size()))
+		entries, hasTables = append(entries, own...), hasTables && isIntact
+		parts = append(parts, f.describePart())
+		return parts[len(parts)-1], nil
 	})
 	if err == nil && kind.Algorithm == "" {
-		content.Checksum, err = multipart.Combine(checksum.Sum{Algorithm: checksum.Default, Type: string(types.ChecksumTypeFullObject)}, parts)
+		content.Checksum, err = multipart.Combine(defaultKind, parts)
 	}
 	if err != nil {
 		return content, nil, err
@@ -103,6 +115,9 @@ func (b *Backend) describeObject(u *upload, in *s3.CompleteMultipartUploadInput)
 		return content, nil, err
 	}
 	all[partsAttribute], err = backend.MarshalMpUploadMetadata(backend.MpUploadMetadata{UploadID: *in.UploadId, Parts: endsOf(parts)}, false)
+	if err == nil && hasTables {
+		err = b.addTable(all, entries)
+	}
 	return content, all, err
 }
 

@@ -176,21 +176,3 @@ func TestAFailedDiskIsNotTakenForACopyWithoutAttributes(t *testing.T) {
 		}
 	}
 }
-
-func TestOnlyADiskThatIgnoresLetterCaseIsReported(t *testing.T) {
-	for _, ignoresCase := range []bool{false, true} {
-		dir := t.TempDir()
-		if ignoresCase {
-			servertest.MountIgnoringCase(t, dir)
-		}
-		t.Chdir(".")
-		var log strings.Builder
-		files, err := Open(Config{Objects: dir + "/s3", Metadata: dir + "/backend", Log: &log})
-		must(t, err)
-		found := files.Findings()[fileserver.LetterCaseIgnored]
-		files.Shutdown()
-		if (len(found) == 1) != ignoresCase || strings.Contains(log.String(), "overwrites report.txt") != ignoresCase {
-			t.Errorf("the disk ignores case: %v; the findings are %q, and the log has: %s", ignoresCase, found, &log)
-		}
-	}
-}

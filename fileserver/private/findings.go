@@ -23,9 +23,12 @@ const (
 
 // Findings implements [fileserver.Backend].
 func (b *Backend) Findings() fileserver.Findings {
-	found := fileserver.Findings{fileserver.PartsNotRemoved: b.failedRemovals.Causes(), fileserver.LetterCaseIgnored: b.ignoredCase}
+	found := fileserver.Findings{fileserver.PartsNotRemoved: b.failedRemovals.Causes()}
 	if code, cause := b.diagnoseDisk(); cause != "" {
 		found[code] = []string{fmt.Sprintf("the disk of %s %s", b.dirs.objects, cause)}
+	}
+	if found[fileserver.DiskFailing] == nil { // otherwise this could hang
+		found[fileserver.FilesDamaged] = b.damaged.describe()
 	}
 	return found
 }

@@ -56,6 +56,9 @@ func (w *walker) walk() error {
 	if hidden, err := isHidden(w.bucket, start[:strings.Index(start, "/")+1]); hidden || err != nil {
 		return err
 	}
+	if err := w.spellings.check(location{w.bucket, start}); err != nil {
+		return ignoreRejection(err)
+	}
 	return w.visitFolder(start)
 }
 

@@ -170,3 +170,40 @@ func addLockQuery(ctx context.Context, in middleware.BuildInput, next middleware
 	in.Request.(*smithyhttp.Request).URL.RawQuery += "&object-lock="
 	return next.HandleBuild(ctx, in)
 }
+
+func TestAFolderObjectKeepsItsLockThroughRepeatedUploads(t *testing.T) {
+	forEachStore(t, func(t *testing.T, dirs layout) {
+		s := startLocked(t, dirs)
+		upload := func(key string, mode types.ObjectLockMode, period time.Duration, hold types.ObjectLockLegalHoldStatus) {
+			t.Helper()
+			in := &s3.PutObjectInput{Bucket: s.bucket, Key: &key, ObjectLockMode: mode, ObjectLockLegalHoldStatus: hold}
+			if mode != "" {
+				in.ObjectLockRetainUntilDate = new(time.Now().Add(period))
+			}
+			_, err := s.PutObject(s.ctx, in)
+			must(t, err)
+		}
+		upload("held/", "", 0, "ON")
+		upload("retained/", "GOVERNANCE", 48*time.Hour, "")
+		upload("retained/", "COMPLIANCE", time.Hour, "")
+		upload("retained/", "GOVERNANCE", time.Hour, "")
+		for _, key := range []string{"held/", "retained/"} {
+			upload(key, "", 0, "")
+			s.simple.WantCode(s.simple.Delete(key), "AccessDenied")
+			s.simple.WantCode(s.forceRemove(key, nullVersion), "AccessDenied")
+			must(t, s.simple.Put(key+"child", ""))
+		}
+		head, err := s.HeadObject(s.ctx, &s3.HeadObjectInput{Bucket: s.bucket, Key: new("retained/")})
+		if err != nil || head.ObjectLockMode != "COMPLIANCE" || time.Until(*head.ObjectLockRetainUntilDate) < 47*time.Hour {
+			t.Fatalf("%+v, %v", head, err)
+		}
+		must(t, s.setHold("held/", "", "OFF"))
+		must(t, s.simple.Delete("held/"))
+
+		upload("bypassed/", "GOVERNANCE", time.Hour, "")
+		must(t, s.simple.Put("bypassed/child", ""))
+		must(t, s.forceRemove("bypassed/", nullVersion))
+		upload("bypassed/", "", 0, "")
+		must(t, s.simple.Delete("bypassed/"))
+	})
+}

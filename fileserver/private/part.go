@@ -45,8 +45,11 @@ func (b *Backend) storePart(u *upload, number int32, body payload.Body) (part mu
 	}
 	draft, all := u.newDraft(), attributes{}
 	defer b.discard(draft)
-	_, err := b.writeDraft(draft, all, func(f *os.File) (err error) {
-		part, err = u.receivePart(body, b.reserve.guard(f), all)
+	_, err := b.writeDraft(draft, all, func(f *os.File) error {
+		err := b.writeWithTable(all, b.reserve.guard(f), func(w io.Writer) (err error) {
+			part, err = u.receivePart(body, w, all)
+			return err
+		})
 		if err != nil {
 			return err
 		}
@@ -76,17 +79,19 @@ func (u *upload) receivePart(body payload.Body, w io.Writer, all attributes) (pa
 	return part, err
 }
 
-func (b *Backend) describePart(at location) (multipart.Content, error) {
+// loadPart returns [fs.ErrNotExist] for a missing part.
+func (b *Backend) loadPart(at location) (*file, error) {
 	f, err := b.loadFile(at)
-	if err != nil {
-		return multipart.Content{}, err
+	if err == nil && f == nil {
+		return nil, fs.ErrNotExist
 	}
-	if f == nil {
-		return multipart.Content{}, fs.ErrNotExist
-	}
+	return f, err
+}
+
+func (f *file) describePart() multipart.Content {
 	p := multipart.Content{ETag: f.etag(), Checksum: f.attributes.checksum(), Size: f.size()}
 	if sum, ok := f.attributes[defaultChecksumAttribute]; ok {
 		p.Checksum = checksum.Sum{Algorithm: checksum.Default, Value: string(sum)}
 	}
-	return p, nil
+	return p
 }

@@ -23,6 +23,7 @@ func (b *Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.Get
 		return nil, err
 	}
 	object := download.Object{Description: f.describe(), Size: f.size(), File: content}
+	object.NewVerify = func(start, length int64) download.Verify { return b.newVerify(f, content, start, length) }
 	if id != "" {
 		object.Description.VersionId = &id
 	}

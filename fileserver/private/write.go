@@ -3,6 +3,7 @@ package private
 import (
 	"cmp"
 	"context"
+	"io"
 	"os"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -76,9 +77,15 @@ func (b *Backend) put(object location, all attributes, body payload.Body, condit
 		if err != nil {
 			return nil, err
 		}
-		return f, b.publishFolder(draft, object, conditions)
+		return f, b.publishFolder(f, object, conditions)
 	}
-	f, err := b.writeDraft(draft, all, func(content *os.File) error { return all.receive(body, b.reserve.guard(content)) })
+	f, err := b.writeDraft(draft, all, func(content *os.File) error {
+		receive := func(w io.Writer) error { return all.receive(body, w) }
+		if 0 <= body.Size && body.Size <= blockBytes { // its whole checksum serves as its table
+			return receive(b.reserve.guard(content))
+		}
+		return b.writeWithTable(all, b.reserve.guard(content), receive)
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package accesslog
 import (
 	"crypto/rand"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -43,7 +44,8 @@ type batch struct {
 	oldest, newest time.Time
 	chunks         [][]byte // whole lines; a single gzip stream once compressed
 	compressed     bool
-	length         int // bytes of lines
+	isRestored     bool // from the journal
+	length         int  // bytes of lines
 	memory         int
 }
 
@@ -155,12 +157,16 @@ func (b *buffer) appendLocked(current *batch, p partition, size int, at time.Tim
 	last := &current.chunks[len(current.chunks)-1]
 	*last = append(*last, line...)
 	current.length += len(line)
-	if at.After(current.newest) {
-		current.newest = at
-	} else if at.Before(current.oldest) {
-		current.oldest = at
-	}
+	current.extendTo(at)
 	return current
+}
+
+func (b *batch) extendTo(at time.Time) {
+	if at.After(b.newest) {
+		b.newest = at
+	} else if at.Before(b.oldest) {
+		b.oldest = at
+	}
 }
 
 func newID() string { return rand.Text()[:16] }
@@ -230,6 +236,27 @@ func (b *buffer) pending() []*batch {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Clone(b.sealed)
+}
+
+// restore adds a batch that is ready to store.
+func (b *buffer) restore(restored *batch) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.chargeLocked(restored, batchOverhead+restored.length)
+	b.sealed = append(b.sealed, restored)
+}
+
+// copyBatches returns all batches by the names of their files in the journal.
+func (b *buffer) copyBatches() map[string]batch {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	all := make(map[string]batch, len(b.open)+len(b.sealed))
+	for _, one := range slices.AppendSeq(slices.Clone(b.sealed), maps.Values(b.open)) {
+		copied := *one
+		copied.chunks = slices.Clone(one.chunks)
+		all[one.fileName()] = copied
+	}
+	return all
 }
 
 // replace replaces the lines of a sealed batch with their compressed form.

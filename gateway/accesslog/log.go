@@ -39,6 +39,8 @@ type Config struct {
 	Flush time.Duration
 	// Gateway names this gateway. A later process with the same Gateway and Address is its successor.
 	Gateway, Address string
+	// State, if set, is an existing directory in which the buffered events outlast a crash.
+	State string
 	// RequestLog, if set, receives every event as a line, whether or not the access log is on.
 	RequestLog io.Writer
 	// IsClockWrong, if set, reports whether the clock differs from the store's. No events expire while it does.
@@ -131,6 +133,7 @@ func (l *Log) Run(ctx context.Context) {
 	if l.config.Bucket == "" {
 		return
 	}
+	defer l.startJournal()()
 	var expiring sync.WaitGroup
 	expiring.Go(func() { l.runExpiration(ctx) })
 	defer expiring.Wait()
@@ -258,7 +261,10 @@ func (l *Log) storeAll(ctx context.Context) error {
 
 func (l *Log) storeSealed(ctx context.Context) error {
 	return inParallel(ctx, parallelWrites, l.compressSealed(), func(ctx context.Context, b *batch) error {
-		err := l.objects.Put(ctx, b.objectKey(l.config.Gateway), b.chunks[0])
+		isStored, err := l.isStored(ctx, b)
+		if err == nil && !isStored {
+			err = l.objects.Put(ctx, b.objectKey(l.config.Gateway), b.chunks[0])
+		}
 		if err == nil {
 			l.buffer.release(b)
 		}

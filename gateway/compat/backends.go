@@ -73,6 +73,7 @@ var (
 	allBucketTags    = honors(BucketTags, s3.OpCreateBucket)
 	allEventHolds    = honors(EventHolds, append([]s3.Operation{s3.OpPutObjectRetention, s3.OpPutObjectLockConfiguration}, creations...)...)
 	allLocks         = honors(ObjectLock, Forwarded(s3.StoresMetadata|s3.CreatesBucket)...)
+	allMFADelete     = honors(MFADelete, s3.OpPutBucketVersioning)
 	allPreconditions = honors(Preconditions, append(Forwarded(s3.StoresObject), s3.OpDeleteObject, s3.OpDeleteObjects)...)
 	allRuleLimits    = honors(RuleLimits, s3.OpPutBucketLifecycleConfiguration)
 	allRuleTags      = honors(RuleTags, s3.OpPutBucketLifecycleConfiguration)
@@ -81,34 +82,38 @@ var (
 	allSSEKMS        = honors(SSEKMS, creations...)
 	allSSES3         = honors(SSES3, creations...)
 	allTags          = honors(ObjectTags, creations...)
+	allUnmodified    = honors(UnmodifiedSince, allPreconditions.operations...)
 )
 
 // groups are the names that settings accept beside those of operations.
 var groups = map[string][]support{
-	"acl":                {aclOperations},
-	"append":             {allAppends},
-	"bucket-encryption":  {encryptionOperations},
-	"create-bucket-tags": {allBucketTags},
-	"cors":               {corsOperations},
-	"event-hold":         {allEventHolds},
-	"lifecycle":          {lifecycleOperations},
-	"lifecycle-limits":   {allRuleLimits},
-	"lifecycle-tags":     {allRuleTags},
-	"logging":            {loggingOperations},
-	"notification":       {notificationOperations},
-	"object-lock":        {lockOperations, allLocks},
-	"replication":        {replicationOperations},
-	"sse-c":              {allSSEC},
-	"sse-kms":            {allSSEKMS},
-	"sse-s3":             {allSSES3},
-	"tags":               {tagOperations, allTags},
-	"versioning":         {versioningOperations},
-	"website":            {websiteOperations},
+	"acl":                 {aclOperations},
+	"append":              {allAppends},
+	"bucket-encryption":   {encryptionOperations},
+	"create-bucket-tags":  {allBucketTags},
+	"cors":                {corsOperations},
+	"event-hold":          {allEventHolds},
+	"if-unmodified-since": {allUnmodified},
+	"lifecycle":           {lifecycleOperations},
+	"lifecycle-limits":    {allRuleLimits},
+	"lifecycle-tags":      {allRuleTags},
+	"logging":             {loggingOperations},
+	"mfa-delete":          {allMFADelete},
+	"notification":        {notificationOperations},
+	"object-lock":         {lockOperations, allLocks},
+	"replication":         {replicationOperations},
+	"sse-c":               {allSSEC},
+	"sse-kms":             {allSSEKMS},
+	"sse-s3":              {allSSES3},
+	"tags":                {tagOperations, allTags},
+	"versioning":          {versioningOperations},
+	"website":             {websiteOperations},
 }
 
 var everything = []support{
 	routes(allOperations()...),
-	allAppends, allBucketTags, allEventHolds, allLocks, allPreconditions, allRuleLimits, allRuleTags, allSSEC, allSSEKMS, allSSES3, allTags,
+	allAppends, allBucketTags, allEventHolds, allLocks, allMFADelete, allPreconditions, allRuleLimits, allRuleTags,
+	allSSEC, allSSEKMS, allSSES3, allTags, allUnmodified,
 }
 
 // backends lists what each server supports beyond the core. A server that does not route an operation may ignore its
@@ -131,7 +136,7 @@ var backends = map[Product][]support{
 		honors(Preconditions|ObjectTags, s3.OpPutObject),
 		honors(ObjectLock, s3.OpPutObject, s3.OpCreateBucket),
 		honors(SSEC|SSEKMS, s3.OpPutObject, s3.OpCreateMultipartUpload),
-		honors(SSEC, parts...), allRuleTags,
+		honors(SSEC, parts...), allMFADelete, allRuleTags,
 		encryptionOperations.from(17),
 		honors(SSES3, s3.OpPutObject, s3.OpCreateMultipartUpload).from(17),
 		honors(ObjectTags, s3.OpCreateMultipartUpload).from(19), allRuleLimits.from(19),

@@ -27,6 +27,8 @@ const (
 	SSES3
 	RuleLimits // sizes and a number of retained versions in a lifecycle rule
 	RuleTags   // tags in the filter of a lifecycle rule
+	MFADelete
+	UnmodifiedSince // If-Unmodified-Since on writes
 )
 
 // support states that a backend has features at operations, from a release on.
@@ -74,6 +76,12 @@ func (c *Set) Has(operation s3.Operation, f Feature) bool {
 // With returns the set together with all that a release of a server is known to support.
 func (c Set) With(server Product, release int) Set {
 	c.add(release, backends[server]...)
+	return c
+}
+
+// WithoutWebsites returns the set of the built-in server, which calls itself versitygw, and serves no website.
+func (c Set) WithoutWebsites() Set {
+	c[s3.OpPutBucketWebsite] = 0
 	return c
 }
 

@@ -28,16 +28,20 @@ func (d *Demand) IsMadeBy(value string) bool {
 	return strings.Trim(value, " \t") != "" && !strings.EqualFold(value, d.except)
 }
 
+// LockedBucket demands Object Lock for a new bucket.
+var LockedBucket = Demand{Header: "X-Amz-Bucket-Object-Lock-Enabled", needs: honors(ObjectLock, s3.OpCreateBucket), except: "false"}
+
 // Demands lists every such header.
 var Demands = []Demand{
 	{Header: "If-Match", needs: honors(Preconditions, append(Forwarded(s3.StoresObject), s3.OpDeleteObject)...)},
 	{Header: "If-None-Match", needs: honors(Preconditions, Forwarded(s3.StoresObject)...)},
+	{Header: "If-Unmodified-Since", needs: allUnmodified},
 	{Header: "X-Amz-If-Match-Initiated-Time", needs: allSizeAndTime},
 	{Header: "X-Amz-If-Match-Last-Modified-Time", needs: allSizeAndTime},
 	{Header: "X-Amz-If-Match-Size", needs: allSizeAndTime},
 	{Header: "X-Amz-Write-Offset-Bytes", needs: allAppends},
 	{Header: "X-Amz-Tagging", needs: allTags},
-	{Header: "X-Amz-Bucket-Object-Lock-Enabled", needs: honors(ObjectLock, s3.OpCreateBucket), except: "false"},
+	LockedBucket,
 	{Header: "X-Amz-Object-Lock-Legal-Hold", needs: allLocks, except: "OFF"},
 	{Header: "X-Amz-Object-Lock-Mode", needs: allLocks},
 	{Header: "X-Amz-Object-Lock-Retain-Until-Date", needs: allLocks},

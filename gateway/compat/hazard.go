@@ -57,6 +57,10 @@ const (
 	NeedsPreflightSlash
 	// RetainsUploads means that the multipart uploads of a deleted bucket belong to the next bucket of that name.
 	RetainsUploads
+	// BypassesLocks means that the server confirms Object Lock, but that some requests delete or replace a locked version.
+	BypassesLocks
+	// ReadsCurrentVersion means that a read or a copy with any version ID gets the current object.
+	ReadsCurrentVersion
 )
 
 // untested are the hazards that a server is assumed to have, unless the confinement test runs against it. Their guards reject
@@ -78,7 +82,7 @@ var profiles = map[Product]profile{
 	BackblazeB2:  {hazards: RequiresLockDigest},
 	Ceph:         {hazards: UnescapesTwice | JoinsIDsToKeys},
 	CloudflareR2: {},
-	Garage:       {hazards: CorruptsUploadKeys | PublishesWebsites | TrimsLeadingSlashes | DeletesFullBuckets | ResolvesBucketIDs},
+	Garage:       {hazards: CorruptsUploadKeys | PublishesWebsites | TrimsLeadingSlashes | DeletesFullBuckets | ResolvesBucketIDs | ReadsCurrentVersion},
 	GoogleCloud:  {},
 	Middleware:   {hazards: StoresFoldersAsObjects},
 	MinIO:        {hazards: IgnoresCreateOnly | RetainsUploads, suffixes: []string{"__XLDIR__"}},
@@ -88,9 +92,12 @@ var profiles = map[Product]profile{
 		segments: []string{".uploads"}, suffixes: []string{".versions"},
 	},
 	SharedFiles: {hazards: CorruptsUploadKeys},
-	Versitygw:   {hazards: IgnoresTrailingSlash | StoresTruncatedUploads | CorruptsUploadKeys | IgnoresMissingVersions, segments: []string{".sgwtmp"}},
-	Wasabi:      {hazards: RequiresLockDigest},
-	Unknown:     {},
+	Versitygw: {
+		hazards:  IgnoresTrailingSlash | StoresTruncatedUploads | CorruptsUploadKeys | IgnoresMissingVersions | BypassesLocks,
+		segments: []string{".sgwtmp"},
+	},
+	Wasabi:  {hazards: RequiresLockDigest},
+	Unknown: {},
 }
 
 // Tested lists the servers against which the confinement test in e2e/backends runs.

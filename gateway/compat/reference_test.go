@@ -37,7 +37,8 @@ func TestBackendReference(t *testing.T) {
 			if s.features == Routing {
 				operations = append(operations, s.operations...)
 			}
-			headers = append(headers, map[Feature][]string{SSES3: {"`x-amz-server-side-encryption: AES256`"}, BucketTags: {"`Tags` in the body of CreateBucket"}}[s.features]...)
+			headers = append(headers, map[Feature][]string{SSES3: {"`x-amz-server-side-encryption: AES256`"}, BucketTags: {"`Tags` in the body of CreateBucket"},
+				MFADelete: {"`MfaDelete` in the body of PutBucketVersioning"}}[s.features]...)
 			for _, d := range Demands {
 				if d.needs.features == s.features {
 					headers = append(headers, "`"+strings.ToLower(d.Header)+"`")
@@ -62,6 +63,9 @@ func TestBackendReference(t *testing.T) {
 		for _, release := range slices.Compact(releases) {
 			var now Set
 			now.add(release, backends[detectedAs(name)]...)
+			if name == builtIn {
+				now = now.WithoutWebsites()
+			}
 			title := string(name)
 			if release > 0 {
 				title += " " + formatRelease(name, release) + " adds"

@@ -122,6 +122,16 @@ var scenarios = []scenario{
 	{name: "a version at a server without versions", product: compat.Garage, line: "POST ?delete", entry: &Entry{Key: "a", Version: "v"}, want: "NotImplemented"},
 	{name: "an entry with a precondition that is ignored", product: compat.MinIO, line: "POST ?delete", entry: &Entry{Key: "a", IsConditional: true}, want: "NotImplemented"},
 
+	{name: "a read of a version that would get the current object", hazard: compat.ReadsCurrentVersion, product: compat.Garage, line: "GET a?versionId=v",
+		want: "NotImplemented"},
+	{name: "a copy of such a version", product: compat.Garage, line: "PUT c", header: []string{copySource, "b/a?versionId=v"}, want: "NotImplemented"},
+	{name: "a read of the only version", product: compat.Garage, line: "GET a?versionId=null", want: forwarded},
+
+	{name: "a first lock that is not enforced", hazard: compat.BypassesLocks, product: compat.Versitygw, line: "PUT ?object-lock", want: "NotImplemented",
+		steps: []step{get("GET b?object-lock", 404, "<Error><Code>ObjectLockConfigurationNotFoundError</Code></Error>")}},
+	{name: "the default retention of a bucket with such a lock", product: compat.Versitygw, line: "PUT ?object-lock", want: forwarded,
+		steps: []step{get("GET b?object-lock", 200, "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>")}},
+
 	{name: "a create-only write of a new object", hazard: compat.IgnoresCreateOnly, product: compat.MinIO, line: "PUT a", header: []string{"If-None-Match", "*"},
 		steps: []step{head("b/a", 404)}, want: forwarded},
 	{name: "a create-only completion over an object", product: compat.MinIO, line: "POST a?uploadId=u", header: []string{"If-None-Match", "*"},
@@ -278,7 +288,7 @@ func TestEveryUploadGetsTheHeaderChecksOfPutObject(t *testing.T) {
 	for _, operation := range compat.Forwarded(s3.StoresMetadata) {
 		for _, d := range compat.Demands {
 			f := d.Feature(s3.OpPutObject)
-			if f == 0 || f == compat.Preconditions && !operation.Has(s3.StoresObject) || f == compat.Appends && !operation.Has(s3.StoresBody) {
+			if f == 0 || f&(compat.Preconditions|compat.UnmodifiedSince) != 0 && !operation.Has(s3.StoresObject) || f == compat.Appends && !operation.Has(s3.StoresBody) {
 				continue
 			}
 			r := newRequest(compat.Unknown, "PUT a", d.Header, "1")

@@ -1,6 +1,7 @@
 package confine
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"net/url"
@@ -32,7 +33,7 @@ func (s *script) Head(o Object, _ http.Header) (Response, error) {
 }
 
 func (s *script) List(bucket string, query url.Values) (Response, error) {
-	for _, subresource := range []string{"versions", "versioning", "uploads"} {
+	for _, subresource := range []string{"versions", "versioning", "uploads", "object-lock"} {
 		if query.Has(subresource) {
 			return s.next("GET " + bucket + "?" + subresource)
 		}
@@ -110,7 +111,7 @@ func runGuards(t *testing.T, r *Request, steps []step) error {
 	r.Server = server
 	err := r.CheckNames()
 	if err == nil {
-		err = r.CheckDemands()
+		err = cmp.Or(r.CheckVersionRead(), r.CheckDemands())
 	}
 	if err == nil {
 		err = r.CheckConditions()

@@ -50,9 +50,12 @@ func (r *Request) CheckFeature(f compat.Feature, name string) error {
 	return r.Dialect.errIgnored(name, r.Operation.Name(), f)
 }
 
-// CheckConditions rejects a write whose version ID, preconditions or copy source the server would get wrong.
+// CheckConditions rejects a write whose version ID, lock, preconditions or copy source the server would get wrong.
 func (r *Request) CheckConditions() error {
 	if err := r.checkDeletion(); err != nil {
+		return err
+	}
+	if err := r.checkLockEnabling(); err != nil {
 		return err
 	}
 	if err := r.checkCreateOnly(); err != nil {

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/doorward/doorward/authz/s3"
@@ -13,6 +14,18 @@ import (
 
 // namesVersion reports whether a version id differs from the object itself in a bucket without versions.
 func namesVersion(id string) bool { return id != "" && id != "null" }
+
+// CheckVersionRead rejects a read or a copy of a version where the server would take the current object.
+func (r *Request) CheckVersionRead() error {
+	if !r.Dialect.Has(compat.ReadsCurrentVersion) || r.Dialect.Routes(s3.OpListObjectVersions) {
+		return nil
+	}
+	_, source, _ := strings.Cut(r.CopySource, "?versionId=")
+	if namesVersion(source) || r.Operation.Has(s3.Reads) && slices.ContainsFunc(r.Fields.Values("versionId"), namesVersion) {
+		return r.Dialect.errUnsupported("versionId in a read or a copy", "versioning")
+	}
+	return nil
+}
 
 // checkDeletion rejects the deletions that have a version ID or a precondition that the server would ignore.
 func (r *Request) checkDeletion() error {
@@ -64,13 +77,19 @@ func (r *Request) checkVersionDeletion() error {
 	if err != nil {
 		return err
 	}
-	if isUnimplemented(response) {
-		return errVersion
-	}
-	if status, err := parseVersioning(response); err != nil || status != "" {
+	if has, err := response.HasVersions(); err != nil || has {
 		return err
 	}
 	return errVersion
+}
+
+// HasVersions reports whether the response to GetBucketVersioning shows that the bucket has ever had versioning.
+func (r Response) HasVersions() (bool, error) {
+	if isUnimplemented(r) {
+		return false, nil
+	}
+	status, err := parseVersioning(r)
+	return status != "", err
 }
 
 // parseVersioning returns a bucket's versioning status: Enabled, Suspended, or empty if it was never enabled or if there is no

@@ -16,6 +16,8 @@ type Server interface {
 	Buckets(context.Context) ([]string, error)
 	// Size returns the usage of a bucket, including incomplete uploads, or nil if the server does not track it.
 	Size(ctx context.Context, bucket string) (*Size, error)
+	// HasVersions reports whether the bucket has ever had versioning.
+	HasVersions(ctx context.Context, bucket string) (bool, error)
 	// Get sends a GET request and decodes the XML response into into. It returns [ErrNotFound] for the status 404.
 	Get(ctx context.Context, bucket, key string, query url.Values, into any) error
 }
@@ -34,6 +36,7 @@ type stage uint8
 const (
 	notStarted stage = iota
 	listingObjects
+	listingVersions
 	listingUploads
 	listingParts
 	complete
@@ -46,6 +49,7 @@ type listing struct {
 	size   Size
 
 	token                   string         // of the next page of objects
+	versions                s3list.Page    // has the markers of the next page of versions
 	keyMarker, uploadMarker string         // of the next page of uploads; empty after the last page
 	uploads                 []s3list.Entry // whose parts have not been counted
 	partMarker              uint64         // of the next page of uploads[0]
@@ -55,20 +59,58 @@ type listing struct {
 func (l *listing) readNext(ctx context.Context, s Server) error {
 	switch l.stage {
 	case notStarted:
-		size, err := s.Size(ctx, l.bucket)
-		if err != nil {
-			return err
-		}
-		if size == nil {
-			return l.readObjects(ctx, s)
-		}
-		l.size, l.stage = *size, complete
+		return l.start(ctx, s)
+	case listingVersions:
+		return l.readVersions(ctx, s)
 	case listingObjects:
 		return l.readObjects(ctx, s)
 	case listingUploads:
 		return l.readUploads(ctx, s)
 	case listingParts:
 		return l.readParts(ctx, s)
+	}
+	return nil
+}
+
+func (l *listing) start(ctx context.Context, s Server) error {
+	size, err := s.Size(ctx, l.bucket)
+	if err != nil {
+		return err
+	}
+	if size != nil {
+		l.size, l.stage = *size, complete
+		return nil
+	}
+	hasVersions, err := s.HasVersions(ctx, l.bucket)
+	if err != nil {
+		return fmt.Errorf("read the versioning status: %w", err)
+	}
+	if hasVersions {
+		return l.readVersions(ctx, s)
+	}
+	return l.readObjects(ctx, s)
+}
+
+// readVersions counts the bytes of all versions, and the current ones as objects.
+func (l *listing) readVersions(ctx context.Context, s Server) error {
+	query := url.Values{"versions": {""}, "max-keys": {"1000"}, "encoding-type": {"url"}}
+	l.versions.AddVersionMarkers(query)
+	var page s3list.Page
+	if err := s.Get(ctx, l.bucket, "", query, &page); err != nil {
+		return fmt.Errorf("list versions: %w", err)
+	}
+	if page.IsTruncated && (page.NextKeyMarker == "" || page.NextKeyMarker == l.versions.NextKeyMarker && page.NextVersionID == l.versions.NextVersionID) {
+		return errors.New("list versions: the S3 server truncated the listing without a new marker")
+	}
+	for _, v := range page.Version {
+		l.size.Bytes += v.Size
+		if v.IsLatest {
+			l.size.Objects++
+		}
+	}
+	l.stage, l.versions = listingVersions, s3list.Page{NextKeyMarker: page.NextKeyMarker, NextVersionID: page.NextVersionID}
+	if !page.IsTruncated {
+		l.stage = listingUploads
 	}
 	return nil
 }

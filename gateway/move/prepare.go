@@ -128,7 +128,7 @@ func (b *Bucket) ensureEmpty(ctx context.Context, withLock bool) error {
 		return err
 	}
 	if !exists {
-		return b.create(ctx, withLock && b.Dialect.Capabilities.Has(s3.OpCreateBucket, compat.ObjectLock))
+		return b.create(ctx, withLock && b.Dialect.Capabilities.Has(s3.OpCreateBucket, compat.ObjectLock) && b.Dialect.CheckNewLock() == nil)
 	}
 	hasObjects, err := b.hasObjects(ctx)
 	if err == nil && hasObjects {

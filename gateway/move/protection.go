@@ -169,11 +169,11 @@ func (p *protector) copyTo(ctx context.Context, key string) (*v1.Difference, err
 	if d == nil || d.Permanent {
 		return d, err
 	}
+	if p.kind == v1.DiffersTags && len(wanted.Tags) == 0 { // Ceph ignores DeleteObjectTagging in a bucket with versions
+		wanted.Content = "<TagSet></TagSet>"
+	}
 	document := fmt.Appendf(nil, `<%s xmlns="http://s3.amazonaws.com/doc/2006-03-01/">%s</%[1]s>`, p.root, wanted.Content)
 	change := Request{Method: http.MethodPut, Key: key, Query: url.Values{p.subresource: {""}}, Body: document}
-	if p.kind == v1.DiffersTags && len(wanted.Tags) == 0 {
-		change.Method, change.Body = http.MethodDelete, nil
-	}
 	r, err := p.target.send(ctx, fmt.Sprintf("set the %s of %q", p.subresource, key), change)
 	if errors.Is(err, ErrPrivateFile) {
 		d.Detail = ErrPrivateFile.Error()

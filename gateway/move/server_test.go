@@ -110,6 +110,9 @@ func (s *server) protect(r Request, subresource string) confine.Response {
 		changed := map[string]string{}
 		maps.Copy(changed, o.protections)
 		changed[subresource] = strings.Replace(string(r.Body), ` xmlns="http://s3.amazonaws.com/doc/2006-03-01/"`, "", 1)
+		if changed[subresource] == "<Tagging><TagSet></TagSet></Tagging>" {
+			delete(changed, subresource)
+		}
 		o.protections = changed
 		s.objects[r.Key] = o
 	case o.protections[subresource] == "" && subresource == "tagging":

@@ -258,6 +258,8 @@ func (b *Bucket) findObstacle(s *setting, wanted, actual value) string {
 		return "it is never copied"
 	case !b.Dialect.Routes(s.put): // the server might execute another operation
 		return "the S3 server is not known to support it"
+	case s.kind == v1.DiffersObjectLock && b.Dialect.CheckNewLock() != nil:
+		return "the S3 server does not enforce all locks; to accept that, add object-lock to its backend_supports"
 	case s.kind == v1.DiffersLifecycle && b.Dialect.CheckLifecycle(wanted.document) != nil:
 		return "the S3 server would ignore a size, a tag or a number of versions, and delete more"
 	}

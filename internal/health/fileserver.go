@@ -14,6 +14,12 @@ var (
 		Summary: "Requests for that bucket hang or fail at this gateway.",
 		Remedy:  "On the file server's host, check the mounts at and below that path, and the load of their disks.",
 	})
+	FilesDamaged = declare(Condition{
+		Code: "files_damaged", Component: Gateway, Severity: Warning,
+		Title:   "Some stored files are damaged",
+		Summary: "Downloads and copies of their objects fail.",
+		Remedy:  "The file server's log names the files. Restore them or upload them again, and check the disk. doorward-s3 --verify finds all such files.",
+	})
 	GroupLookupFailed = declare(Condition{
 		Code: "group_lookup_failed", Component: Gateway, Severity: Warning,
 		Title:   "The file server cannot look up the groups of a user",
@@ -24,8 +30,7 @@ var (
 		Code: "letter_case_ignored", Component: Gateway, Severity: Warning,
 		Title:   "The file system of a bucket ignores letter case",
 		Summary: "An upload of Report.txt overwrites report.txt, and the key Private/a bypasses a Deny on private/*.",
-		Remedy: "Move the data to a case-sensitive file system: on a Mac, add a volume of the format APFS (Case-sensitive); with Docker, use a named volume. " +
-			"Until then, put private objects in a bucket of their own.",
+		Remedy:  "Protect its private folders with file permissions, or move the data to a case-sensitive file system.",
 	})
 	DirectoriesUnserved = declare(Condition{
 		Code: "directories_unserved", Component: Gateway, Severity: Note,

@@ -41,12 +41,6 @@ var (
 		Remedy:  "Probe the server on the gateway's host, or set backend_type.",
 		Command: "doorward gateway probe",
 	})
-	EncryptionIgnored = declare(Condition{
-		Code: "encryption_ignored", Component: Gateway, Severity: Warning, Readiness: Listed,
-		Title:   "Requested encryption may be ignored",
-		Summary: "Objects may be stored unencrypted.",
-		Remedy:  "Encrypt the server's disks and set aes256_requests to disks_encrypted, or set it to reject.",
-	})
 	AccessLogUnwritable = declare(Condition{
 		Code: "access_log_unwritable", Component: Gateway, Severity: Warning, Readiness: Listed,
 		Title:   "A gateway cannot write the access log",

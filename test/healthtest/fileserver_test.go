@@ -16,7 +16,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/internal/health"
 )
@@ -197,7 +196,6 @@ func (s *site) awaitSpace(pattern, wantSeries string) {
 func (s *site) useBuiltIn() {
 	s.gateways[0].reconfigure(func(g *gatewayHost) {
 		g.config.Type = compat.Versitygw
-		g.config.AES256 = gateway.AES256Reject
 	})
 }
 

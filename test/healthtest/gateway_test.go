@@ -14,7 +14,6 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway"
-	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/health"
 )
@@ -79,18 +78,6 @@ var gatewayRows = []row{{
 	},
 	harm: func(s *site) error { return s.callS3("GET", "/data?versioning", nil) },
 	want: conditions{health.FeaturesUnavailable},
-}, {
-	name: "a client requests encryption that the S3 server ignores",
-	cause: func(s *site) func() {
-		s.gateways[0].reconfigure(func(g *gatewayHost) { g.config.Type = compat.Versitygw })
-		s.await("the upload", time.Minute, func() error {
-			return s.callS3("PUT", "/data/secret", http.Header{"X-Amz-Server-Side-Encryption": {"AES256"}})
-		})
-		return func() {
-			s.gateways[0].reconfigure(func(g *gatewayHost) { g.config.AES256 = gateway.AES256Reject })
-		}
-	},
-	want: conditions{health.EncryptionIgnored},
 }, {
 	name: "the bucket of the access log is read-only",
 	cause: func(s *site) func() {

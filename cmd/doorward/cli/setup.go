@@ -77,6 +77,7 @@ the S3 server lacks a bucket that the store records.`,
 	flags.StringVar(&options.Region, "region", "", "`REGION` of that server (default us-east-1)")
 	flags.BoolVar(&options.Builtin, "builtin", false, "storage: the built-in S3 server, in /var/lib/doorward-objects")
 	flags.StringVar(&options.Shared, "shared", "", "storage: an existing `DIR` that users also access from a shell")
+	flags.BoolVar(&options.DisksEncrypted, "disks-encrypted", false, "the S3 server's disks are encrypted, so store uploads that request AES256 instead of rejecting them")
 	flags.BoolVar(&options.AddStorage, "add-storage", false, "serve --builtin or --shared beside the present storage, and create new buckets there")
 	flags.BoolVar(&options.RemoveOldStorage, "remove-old-storage", false, "serve only the added storage, after all buckets have moved there; deletes no objects")
 	flags.StringVar(&options.Trial, "trial", "", "data `DIR` of a stopped trial, whose store is copied; its objects too, unless other storage is named")

@@ -51,7 +51,7 @@ func (g *Gateway) AccessLogConfig() accesslog.Config {
 		return accesslog.Config{}
 	}
 	return accesslog.Config{
-		Bucket: a.Bucket, Reads: a.Reads, Flush: time.Duration(a.FlushSeconds) * time.Second, Gateway: g.Name, Address: g.Listen,
+		Bucket: a.Bucket, Reads: a.Reads, Flush: time.Duration(a.FlushSeconds) * time.Second, Gateway: g.Name, Address: g.Listen, State: g.State,
 		KeepDays: *cmp.Or(a.KeepDays, new(accesslog.DefaultKeepDays)), InheritsRetention: a.KeepDays == nil,
 	}
 }

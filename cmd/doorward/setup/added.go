@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cmd/doorward/config"
+	"github.com/doorward/doorward/gateway"
 )
 
 // addedName returns the name of the added server in the store.
@@ -32,6 +33,9 @@ func (p *planner) chooseAddedStorage() error {
 	case o.RemoveOldStorage && p.Added == Storage{}:
 		return errors.New("--remove-old-storage would leave no storage: first use --add-storage, and move the buckets")
 	case o.RemoveOldStorage:
+		if p.hasTwoServers() {
+			p.DisksEncrypted = p.AddedDisksEncrypted || o.DisksEncrypted
+		}
 		p.Storage = p.Added
 		if p.oldGateway.Region != fileServerRegion { // clients still sign for it
 			p.Region = p.oldGateway.Region
@@ -66,12 +70,17 @@ func (p *planner) planAddedStorage(wanted map[string]string) {
 	wanted["new_buckets"] = p.addedName()
 	description := path.Join(wanted["more_backends"], p.addedName()+".yaml")
 	if p.hasTwoServers() {
-		p.planNewFile(file{path: description, content: fmt.Appendf(nil, "backend: %s\nbackend_key_file: %s\n", p.backendURL(p.Added), p.addedKeyFile())})
+		content := fmt.Appendf(nil, "backend: %s\nbackend_key_file: %s\n", p.backendURL(p.Added), p.addedKeyFile())
+		if p.AddedDisksEncrypted {
+			content = fmt.Appendf(content, "%s: %s\n", aes256Setting, gateway.AES256DisksEncrypted)
+		}
+		p.planNewFile(file{path: description, content: content})
 		return
 	}
 	if p.exists(description) {
 		p.settings = append(p.settings, file{path: description, isRemoved: true})
 	}
+	wanted[aes256Setting] = cmp.Or(wanted[aes256Setting], string(gateway.AES256Reject)) // the old value describes other disks
 	wanted["backend_name"] = p.addedName()
 	wanted["backend_key_file"] = p.addedKeyFile()
 }

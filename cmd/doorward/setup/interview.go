@@ -65,6 +65,7 @@ func (i *interview) correct(problem error) error {
 	case errors.Is(problem, errNoStorage):
 		i.askForAddress()
 		i.askForStorage()
+		i.askForEncryption()
 	case errors.Is(problem, errNoHost):
 		i.askQuestion(hostQuestion)
 	case errors.Is(problem, errNoBackendKey):
@@ -154,6 +155,17 @@ func (i *interview) askForStorage() {
 	}
 }
 
+const encryptionPrompt = `Many tools request AES256 encryption. If the S3 server cannot apply it, such uploads fail, unless its disks are encrypted.
+Are the disks encrypted? [y/N] `
+
+func (i *interview) askForEncryption() {
+	i.options.DisksEncrypted = i.options.DisksEncrypted || isYes(i.ask(encryptionPrompt))
+}
+
+func isYes(answer string) bool {
+	return strings.EqualFold(answer, "y") || strings.EqualFold(answer, "yes")
+}
+
 func (i *interview) ask(prompt string) (answer string) {
 	if i.err == nil {
 		answer, i.err = i.Terminal.Ask(prompt)
@@ -190,7 +202,7 @@ func confirm(terminal Terminal, warning, prompt, remedy string) error {
 		return fmt.Errorf("%s\n%s", warning, remedy)
 	}
 	answer, err := terminal.Ask("Warning: " + warning + "\n" + prompt + " [y/N] ")
-	if err == nil && !strings.EqualFold(answer, "y") && !strings.EqualFold(answer, "yes") {
+	if err == nil && !isYes(answer) {
 		return errors.New("the changes were not confirmed")
 	}
 	return err

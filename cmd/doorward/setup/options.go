@@ -20,6 +20,7 @@ type Options struct {
 	CertificateFile, KeyFile, CAFile string
 
 	Storage
+	DisksEncrypted   bool // with AddStorage, those of the added storage
 	AddStorage       bool // Storage is served beside the present storage
 	RemoveOldStorage bool // the added storage becomes the only one
 	BackendKeyFile   string
@@ -61,6 +62,9 @@ type choices struct {
 	Added Storage `json:"added,omitzero"`
 	Trial string  `json:"trial,omitempty"`
 
+	DisksEncrypted      bool `json:"disks_encrypted,omitempty"`
+	AddedDisksEncrypted bool `json:"added_disks_encrypted,omitempty"`
+
 	Join        []string `json:"join,omitempty"`
 	JoinsAsNode bool     `json:"joins_as_node,omitempty"`
 
@@ -80,7 +84,10 @@ func (c choices) merge(o *Options) choices {
 	c.S3URL = cmp.Or(strings.TrimSuffix(o.S3URL, "/"), c.S3URL)
 	c.Region = cmp.Or(o.Region, c.Region)
 	c.Trial = cmp.Or(o.Trial, c.Trial)
-	if !o.AddStorage {
+	if o.AddStorage {
+		c.AddedDisksEncrypted = c.AddedDisksEncrypted || o.DisksEncrypted
+	} else {
+		c.DisksEncrypted = c.DisksEncrypted || o.DisksEncrypted
 		c.Storage = cmp.Or(o.Storage, c.Storage, Storage{Builtin: o.Trial != ""})
 	}
 	c.JoinsAsNode = c.JoinsAsNode || o.EncryptionKeyFile != ""

@@ -454,15 +454,15 @@ func TestATerminalSuppliesOnlyWhatIsMissing(t *testing.T) {
 		answers script
 		backend string
 	}{
-		{Options{}, script{"a.example.org", "/root/a.crt", "/root/a.key", "", "9", "1", "http://minio:9000", "id", "key"}, "http://minio:9000"},
-		{Options{}, script{"", "4", "/root/trial"}, "http://127.0.0.1:9000"},
+		{Options{}, script{"a.example.org", "/root/a.crt", "/root/a.key", "", "9", "1", "http://minio:9000", "y", "id", "key"}, "http://minio:9000"},
+		{Options{}, script{"", "4", "/root/trial", ""}, "http://127.0.0.1:9000"},
 		{Options{Storage: shared.Storage, Join: []string{"a"}}, script{asNode.Token}, "unix:///run/doorward-s3/srv-data.sock"},
 		// Each wrong answer repeats only its own question.
-		{Options{}, script{"https://a", "/root/a.key", "/root/x", "/root/y", "1", "minio:9000", "/root/a.crt", "/root/a.key", "", "a", "http://m/a", "http://m", "id", "key"}, "http://m"},
-		{Options{}, script{"a", "/root/b.crt", "", "", "3", "/srv/missing", "/srv/data"}, "unix:///run/doorward-s3/srv-data.sock"},
-		{Options{}, script{"", "4", "/root", "/root/trial"}, "http://127.0.0.1:9000"},
+		{Options{}, script{"https://a", "/root/a.key", "/root/x", "/root/y", "1", "minio:9000", "", "/root/a.crt", "/root/a.key", "", "a", "http://m/a", "http://m", "id", "key"}, "http://m"},
+		{Options{}, script{"a", "/root/b.crt", "", "", "3", "/srv/missing", "n", "/srv/data"}, "unix:///run/doorward-s3/srv-data.sock"},
+		{Options{}, script{"", "4", "/root", "", "/root/trial"}, "http://127.0.0.1:9000"},
 		{Options{Storage: shared.Storage, Join: []string{"a"}}, script{"x", asNode.Token}, "unix:///run/doorward-s3/srv-data.sock"},
-		{Options{Host: "b", Join: []string{"a"}, Token: asNode.Token}, script{"", "2", "4", "3", "/srv/data"}, "unix:///run/doorward-s3/srv-data.sock"},
+		{Options{Host: "b", Join: []string{"a"}, Token: asNode.Token}, script{"", "2", "4", "3", "/srv/data", ""}, "unix:///run/doorward-s3/srv-data.sock"},
 		{builtin, nil, "http://127.0.0.1:9000"},
 	} {
 		h := newHost(t)
@@ -471,7 +471,7 @@ func TestATerminalSuppliesOnlyWhatIsMissing(t *testing.T) {
 		}
 		p := &run{options: &row.options, Process: Process{Terminal: &row.answers, NewSecret: rand.Text, Err: io.Discard}}
 		err := p.completePlan(fstest.MapFS(h), func() error { return nil })
-		if err != nil || len(row.answers) > 0 || p.gateway.Backend != row.backend {
+		if err != nil || len(row.answers) > 0 || p.gateway.Backend != row.backend || (p.gateway.AES256 == "disks_encrypted") != (row.backend == "http://minio:9000") {
 			t.Errorf("%+v: %v, with the answers %q left", row.options, err, row.answers)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/cmd/doorward/config"
+	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/internal/printable"
 )
 
@@ -119,6 +120,9 @@ func (c *choices) gatewaySettings() map[string]string {
 		values["region"] = fileServerRegion
 		values["regions"] = c.Region
 	}
+	if c.DisksEncrypted {
+		values[aes256Setting] = string(gateway.AES256DisksEncrypted)
+	}
 	if len(c.TrustedProxies) > 0 {
 		values["trusted_proxies"] = strings.Join(c.TrustedProxies, ",")
 	}
@@ -152,6 +156,8 @@ func (p *planner) planServer() error {
 	}
 	return nil
 }
+
+const aes256Setting = "aes256_requests"
 
 func (p *planner) planGateway() error {
 	if !p.hasGateway() {

@@ -194,7 +194,7 @@ check_office() {
 	for turn in 1 2; do expect 200 "$ann" $office "https://s3.example.org/$1-$turn" -X PUT; done
 }
 check_office before
-hasNoWarning() { test -z "$(curl -sSf "http://$1:8476/readyz" 2>&1 | grep -v AES256)"; }
+hasNoWarning() { test -z "$(curl -sSf "http://$1:8476/readyz" 2>&1)"; }
 for host in s3-1 s3-2; do eventually hasNoWarning $host; done # after the restarts of the nodes
 for host in "${!init[@]}"; do fails on "$host" "journalctl -u 'doorward*' | grep 'ignoring forwarding headers'"; done
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/http"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -44,6 +45,10 @@ func Check(in *s3.CompleteMultipartUploadInput, kind checksum.Sum, load func(num
 	if in.ChecksumType != "" && string(in.ChecksumType) != kind.Type {
 		return object, s3err.GetChecksumTypeMismatchOnMpErr(types.ChecksumType(kind.Type))
 	}
+	given := checksum.In(in)
+	if given.Value != "" && kind.Algorithm == "" {
+		return object, errUnannounced
+	}
 	object.ETag, err = backend.ComputeMultipartETagFromPartETags(in.MultipartUpload.Parts)
 	if err != nil || kind.Algorithm == "" {
 		return object, err
@@ -52,11 +57,15 @@ func Check(in *s3.CompleteMultipartUploadInput, kind checksum.Sum, load func(num
 	if err != nil {
 		return object, err
 	}
-	given, computed := checksum.In(in).Value, object.Checksum.Value
-	if given != "" && given != computed && fmt.Sprint(given, "-", len(parts)) != computed {
+	if computed := object.Checksum.Value; given.Value != "" && given.Value != computed && fmt.Sprint(given.Value, "-", len(parts)) != computed {
 		return object, s3err.GetChecksumBadDigestErr(types.ChecksumAlgorithm(kind.Algorithm))
 	}
 	return object, nil
+}
+
+var errUnannounced = s3err.APIError{
+	Code: "InvalidRequest", HTTPStatusCode: http.StatusBadRequest,
+	Description: "The checksum cannot be verified. Name its algorithm when you create the upload, and send that checksum with each part.",
 }
 
 func loadParts(in *s3.CompleteMultipartUploadInput, load func(number int32) (Content, error)) (parts []Content, _ error) {
