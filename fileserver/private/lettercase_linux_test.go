@@ -42,10 +42,10 @@ func TestAnotherSpellingReachesNoObject(t *testing.T) {
 	}
 	s.simple.Want("report.txt", "first")
 
-	must(t, s.simple.Delete("embargo/a"))
-	must(t, s.simple.Put("EMBARGO/A", "respelled"))
-	s.simple.Want("EMBARGO/A", "respelled")
-	s.want("embargo/a", "", "NoSuchKey")
+	must(t, s.simple.Delete("report.txt"))
+	must(t, s.simple.Put("REPORT.txt", "respelled"))
+	s.simple.Want("REPORT.txt", "respelled")
+	s.want("report.txt", "", "NoSuchKey")
 }
 
 func TestOneOfTwoConcurrentSpellingsIsStored(t *testing.T) {
