@@ -24,7 +24,8 @@ export const marks = (access, place, whose, sources = []) => Object.keys(ways).m
   const { reach = "no", conditions = [] } = access[way] || {}, kind = reach === "all" ? "" : reach === "no" ? "no" : "part";
   const conditional = conditions.join() === "aws:CurrentTime" ? "temporary" : "conditional";
   const limit = { part: "partial", conditional }[reach];
-  const text = ways[way] + (limit ? ` (${limit}${conditions.includes(filePermissions) ? ", if " + filePermissions : ""})` : "");
+  const files = conditions.includes(filePermissions) ? ", if " + filePermissions : "";
+  const text = ways[way] + (limit ? ` (${limit}${files})` : "");
   const word = limit && element("small", { "aria-hidden": "true" }, limit); // for wide screens, which hide the text
   if (kind === "no" || !whose) return element("span", { class: "can " + kind, title: kind === "no" ? "Cannot " + doing[way] : text }, icon(kind === "no" ? "part" : "check"), element("span", {}, kind === "no" ? "No" : text), word);
   const made = button("", () => explain(way, access[way], within(way, place, sources), whose), "can " + kind);

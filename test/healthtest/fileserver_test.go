@@ -54,6 +54,14 @@ var fileServerRows = []row{{
 	want:      conditions{health.LetterCaseIgnored},
 	atGateway: conditions{health.LetterCaseIgnored},
 }, {
+	name: "a download finds a damaged file",
+	cause: func(s *site) func() {
+		s.useBuiltIn()
+		return s.reportFinding("files_damaged", "damaged files that requests have found: 1")
+	},
+	want:      conditions{health.FilesDamaged},
+	atGateway: conditions{health.FilesDamaged},
+}, {
 	name: "a project's name is no bucket name",
 	cause: func(s *site) func() {
 		s.useSharedFiles()

@@ -157,8 +157,8 @@ var rows = []row{
 	{"LDAP", "the namesake signs in", "", everything, func(p *person) { p.replaceEntry(); p.wantReads(true, p.login(p.name)) }},
 	{"LDAP", "the account expires", "", everything, func(p *person) { p.directory.replace(userDN(p.name), "accountExpires", "133000000000000000") }},
 	{"LDAP", "the directory is removed from the settings", "", everything, func(p *person) { delete(p.directories, p.id) }},
-	{"LDAP", "the group for roles is lost", "", "src " + sessions, (*person).loseGroup},
-	{"LDAP", "the group for roles is lost before a sign-in", "", "src " + sessions, func(p *person) { p.loseGroup(); p.login(p.name) }},
+	{"LDAP", "the group for roles is lost", "", "src R X RR AR AX", (*person).loseGroup},
+	{"LDAP", "the group for roles is lost before a sign-in", "", "src R X RR AR AX", func(p *person) { p.loseGroup(); p.login(p.name) }},
 }
 
 // grant is how long a temporary grant lasts.

@@ -564,7 +564,7 @@ func (b *behind) RoundTrip(r *http.Request) (*http.Response, error) {
 func forwarded(t *testing.T, w *matrix.World, c *matrix.Case) (bool, string) {
 	g, err := gateway.New(gateway.Config{
 		Sidecar: gateway.Inside{Authorizer: w.Sidecar}, Backend: &url.URL{Scheme: "http", Host: "127.0.0.1"}, Region: matrix.Region, ExactKeys: new(true),
-		Key: sigv4.Credentials{AccessKeyID: "server", Secret: "of the server"}, Transport: &behind{c},
+		Key: sigv4.Credentials{AccessKeyID: "server", Secret: "of the server"}, Transport: &behind{c}, AES256: gateway.AES256DisksEncrypted,
 	})
 	if err != nil {
 		t.Fatal(err)
