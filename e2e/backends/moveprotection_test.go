@@ -116,6 +116,32 @@ func moveThereAndBack(t *testing.T, m *moveSite) {
 	wantProtection(false)
 }
 
+func TestADefaultRetentionDoesNotKeepObjectsFromTheirOwn(t *testing.T) {
+	t.Parallel()
+	m := startMoveBetween(t, startBuiltInServer(t), startBuiltInServer(t))
+	m.command(t, "backend add ceph")
+	gateway := m.startRestartable(t, m.both...).as(m.gateway.key)
+	m.awaitReports(t, 2)
+	const rule = "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention><Mode>%s</Mode><Days>30</Days>" +
+		"</DefaultRetention></Rule></ObjectLockConfiguration>"
+	until := time.Now().AddDate(0, 0, 7).UTC().Format("2006-01-02T15:04:05")
+	for bucket, mode := range pairs("first-move", "COMPLIANCE", "move-back", "GOVERNANCE") {
+		m.first.do(t, object("PUT", bucket, "", "X-Amz-Bucket-Object-Lock-Enabled", "true"))
+		m.first.do(t, object("PUT", bucket, fmt.Sprintf(rule, mode)).with("object-lock", ""))
+		m.first.do(t, object("PUT", bucket+"/a", "a", "X-Amz-Object-Lock-Mode", "COMPLIANCE", "X-Amz-Object-Lock-Retain-Until-Date", until+"Z"))
+		m.command(t, "bucket assign %s 000000000000 --backend main", bucket)
+		m.command(t, "bucket prepare %s ceph", bucket)
+		if bucket == "move-back" {
+			m.second.do(t, object("PUT", bucket, fmt.Sprintf(rule, mode)).with("object-lock", ""))
+		}
+		m.second.do(t, object("PUT", bucket+"/a", "a"))
+		m.command(t, "bucket freeze %s", bucket)
+		m.command(t, "bucket switch %s ceph", bucket)
+		gateway.want(t, object("GET", bucket+"/a", "").with("retention", ""), 200, "COMPLIANCE", until)
+		m.second.want(t, object("GET", bucket, "").with("object-lock", ""), 200, mode)
+	}
+}
+
 // TestTheDurationOfAFreeze logs the time of a switch with and without tags. DOORWARD_OBJECTS sets the number of objects.
 func TestTheDurationOfAFreeze(t *testing.T) {
 	tier.Long(t, tier.Servers)

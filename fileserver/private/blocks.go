@@ -21,7 +21,7 @@ const (
 	entrySize  = crc32.Size
 
 	tableAttribute     = "doorward-blocks"
-	tableFileAttribute = "doorward-blocks-file" // names a file in [layout.blockTables], for a table above maxInlineValue
+	tableFileAttribute = "doorward-blocks-file" // names a file in the store's valueFolder, for a table above maxInlineValue
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -67,14 +67,14 @@ func (b *Backend) addTable(all attributes, entries []byte) error {
 		return nil
 	}
 	all[tableFileAttribute] = fmt.Appendf(nil, "%x", sha256.Sum256(table))
-	if err := b.disk.MakeFolders(b.dirs.blockTables()); err != nil {
+	if err := b.disk.MakeFolders(b.store.valueFolder()); err != nil {
 		return err
 	}
 	return b.disk.WriteFile(b.tablePath(all), table)
 }
 
 func (b *Backend) tablePath(all attributes) string {
-	return filepath.Join(b.dirs.blockTables(), filepath.Base(string(all[tableFileAttribute])))
+	return filepath.Join(b.store.valueFolder(), filepath.Base(string(all[tableFileAttribute])))
 }
 
 // readEntries returns some entries of a table, or nil unless the table exists, and has entries for a total of blocks.

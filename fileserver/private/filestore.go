@@ -158,6 +158,8 @@ func (s *fileStore) link(from, draft location) error {
 	return saveRecord(durable.Off, filepath.Join(s.mirror(s.dataPath(draft.bucket, draft.key)), fileRecord), all)
 }
 
+func (s *fileStore) valueFolder() string { return filepath.Join(s.dirs.attributeFiles(), "values") }
+
 func (s *fileStore) loadAll(at location, _ ...string) (attributes, error) {
 	_, all, err := s.load(at.bucket, at.key)
 	return all, err

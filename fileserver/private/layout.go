@@ -23,9 +23,6 @@ func (l layout) versions() string { return filepath.Join(l.metadata, "versions")
 // extended attributes are in use.
 func (l layout) largeValues() string { return filepath.Join(l.metadata, "large-values") }
 
-// blockTables holds the block tables that are too large for an attribute. Like large values, they are shared, and never removed.
-func (l layout) blockTables() string { return filepath.Join(l.metadata, "block-tables") }
-
 // attributeFiles holds all attributes if there are no extended attributes. It exists only then.
 func (l layout) attributeFiles() string { return filepath.Join(l.metadata, "attribute-files") }
 

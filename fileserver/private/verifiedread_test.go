@@ -138,14 +138,17 @@ func TestALostOrDamagedTableIsNoDamagedObject(t *testing.T) {
 	s.simple.Want("a", content)
 }
 
-func TestALargeTableIsAFile(t *testing.T) {
-	dirs := newLayout(t, withXattrs)
-	s := startWithBucket(t, dirs)
+func TestALargeTableIsAFile(t *testing.T) { forEachStore(t, checkLargeTable) }
+
+func checkLargeTable(t *testing.T, dirs layout) {
+	files := openIn(t, dirs, durable.Off, io.Discard)
+	s := serve(t, files)
+	must(t, s.simple.MakeBucket())
 	s.simple.ExpectFaults()
 	const size = maxInlineValue / entrySize * blockBytes
 	content := strings.Repeat(servertest.Random(4, size/64+1), 64)[:size]
 	must(t, s.simple.Put("a", content))
-	tables, err := filepath.Glob(dirs.blockTables() + "/*")
+	tables, err := filepath.Glob(files.store.valueFolder() + "/*")
 	if err != nil || len(tables) != 1 {
 		t.Fatal(tables, err)
 	}
@@ -176,4 +179,19 @@ func TestBlocksCoverEachPartFromItsStart(t *testing.T) {
 			t.Fatalf("%d blocks of %d", index, blocks.total())
 		}
 	}
+}
+
+func TestACopyOfAnOldMultipartObjectHidesNoDamage(t *testing.T) {
+	files := openIn(t, newLayout(t, withXattrs), durable.Off, io.Discard)
+	s := serve(t, files)
+	s.simple.ExpectFaults()
+	must(t, s.simple.MakeBucket())
+	must(t, s.simple.Begin("a").SendAll("content").Complete(1))
+	for _, name := range []string{tableAttribute, checksumsAttribute} {
+		must(t, files.removeAttribute(location{"bucket", "a"}, name))
+	}
+	must(t, s.simple.Copy("copy", "a"))
+	flipByte(t, "bucket/a", 1)
+	s.simple.WantCode(s.simple.Copy("copy", "a"), "InternalError")
+	s.simple.Want("copy", "content")
 }

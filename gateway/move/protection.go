@@ -174,6 +174,9 @@ func (p *protector) copyTo(ctx context.Context, key string) (*v1.Difference, err
 	}
 	document := fmt.Appendf(nil, `<%s xmlns="http://s3.amazonaws.com/doc/2006-03-01/">%s</%[1]s>`, p.root, wanted.Content)
 	change := Request{Method: http.MethodPut, Key: key, Query: url.Values{p.subresource: {""}}, Body: document}
+	if wanted.Mode == "COMPLIANCE" { // the copy may have the governance mode of its bucket's default
+		change.Header = http.Header{"X-Amz-Bypass-Governance-Retention": {"true"}}
+	}
 	r, err := p.target.send(ctx, fmt.Sprintf("set the %s of %q", p.subresource, key), change)
 	if errors.Is(err, ErrPrivateFile) {
 		d.Detail = ErrPrivateFile.Error()

@@ -50,21 +50,21 @@ func (a *app) completeCopy(ctx context.Context, c *client.Client, s *bucketSwitc
 	if err := rejectDifferences(summary, summary.listRejected(resolved, accepted...)); err != nil || resolved == nil || summary.SourceMissing {
 		return err
 	}
-	// Lifecycle rules select objects by their tags, and a compliance lock cannot be undone.
-	if err := a.copyProtection(ctx, c, s, v1.DiffersTags, unprotected[v1.DiffersTags]); err != nil {
-		return err
-	}
-	if s.applyRules {
-		result, err := c.PrepareBucket(ctx, s.gateway, s.bucket, v1.NewPreparation{Backend: s.target, Rules: true})
-		if err != nil {
-			return s.describeFailure(err)
-		}
-		a.reportPreparation(&result)
-		if err := rejectDifferences(summary, summary.listRejected(protections, append(result.Applied, accepted...)...)); err != nil {
+	// The rules come last: lifecycle rules select objects by their tags, and a default retention can forbid an object's own, shorter one.
+	for _, kind := range protections {
+		if err := a.copyProtection(ctx, c, s, kind, unprotected[kind]); err != nil {
 			return err
 		}
 	}
-	return a.copyProtection(ctx, c, s, v1.DiffersLocks, unprotected[v1.DiffersLocks])
+	if !s.applyRules {
+		return nil
+	}
+	result, err := c.PrepareBucket(ctx, s.gateway, s.bucket, v1.NewPreparation{Backend: s.target, Rules: true})
+	if err != nil {
+		return s.describeFailure(err)
+	}
+	a.reportPreparation(&result)
+	return rejectDifferences(summary, summary.listRejected(protections, append(result.Applied, accepted...)...))
 }
 
 // copyProtection gives the copies of objects their tags or locks. It stops at the first call that fails for an object.
