@@ -174,3 +174,24 @@ func TestTheDurationOfAFreeze(t *testing.T) {
 		t.Logf("%s: %v", command, time.Since(began))
 	}
 }
+
+func TestNoLockedBucketMovesToAServerThatBypassesLocks(t *testing.T) {
+	t.Parallel()
+	stock, _ := startServer(t)
+	m := startMoveBetween(t, startBuiltInServer(t), stock)
+	m.command(t, "backend add ceph")
+	gateway := m.startRestartable(t, m.both...).as(m.gateway.key)
+	m.awaitReports(t, 2)
+	m.first.do(t, object("PUT", "vault", "", "X-Amz-Bucket-Object-Lock-Enabled", "true"))
+	m.command(t, "bucket assign vault 000000000000 --backend main")
+	m.command(t, "bucket prepare vault ceph")
+	m.command(t, "bucket freeze vault")
+	m.wantFailure(t, m.gateway.key, "bucket switch vault ceph", "backend_supports")
+
+	gateway.do(t, object("PUT", "plain", ""))
+	gateway.do(t, object("PUT", "plain", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>").with("versioning", ""))
+	lock := object("PUT", "plain", "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>").with("object-lock", "")
+	gateway.want(t, lock, 501, "object-lock")
+	stock.do(t, lock)
+	gateway.do(t, lock)
+}

@@ -109,7 +109,7 @@ func startPair(t *testing.T, startFirst func(*testing.T, string, sigv4.Credentia
 	p := &pair{site: startGateway(t, startFirst(t, shortTempDir(t), firstKey), firstKey), secondDir: shortTempDir(t)}
 	p.secondServer = startVersitygw(t, p.secondDir, secondKey)
 	p.second = endpoint{p.secondServer.URL, secondKey}
-	p.flags = append(withCeph(t, p.second, ""), "--backend", p.backend.url, "--backend-key-file", writeKey(t, firstKey))
+	p.flags = append(withCeph(t, p.second, acceptLocks), "--backend", p.backend.url, "--backend-key-file", writeKey(t, firstKey))
 	return p
 }
 

@@ -57,7 +57,7 @@ func TestServers(t *testing.T) {
 				s.objects, s.oldVersions = filepath.Join(s.dev.Data, "s3"), filepath.Join(s.dev.Data, "backend", "versions")
 			} else {
 				url := start(t, dir, key)
-				s = startGateway(t, url, key)
+				s = startGateway(t, url, key, map[string][]string{"versitygw": {"--backend-supports", "object-lock"}}[name]...)
 				s.hidesFolders = name == "minio"
 				if name == "versitygw" {
 					s.objects, s.oldVersions = filepath.Join(dir, "objects"), filepath.Join(dir, "versions")
@@ -140,8 +140,8 @@ func startCeph(t *testing.T, dir string, key sigv4.Credentials) string {
 }
 
 // startGateway starts an identity store with a gateway in front of a server.
-func startGateway(t *testing.T, url string, key sigv4.Credentials) *site {
-	s := startSite(t, "--backend", url, "--backend-key-file", writeKey(t, key))
+func startGateway(t *testing.T, url string, key sigv4.Credentials, flags ...string) *site {
+	s := startSite(t, append(flags, "--backend", url, "--backend-key-file", writeKey(t, key))...)
 	s.backend = endpoint{url, key}
 	return s
 }

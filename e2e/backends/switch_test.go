@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -40,7 +41,7 @@ func TestASwitchIsVerified(t *testing.T) {
 	m := startMoveBetween(t, first, endpoint{faulty.URL, second.key})
 	root, pia := m.gateway.key, m.createTenant(t, "physics")
 	m.command(t, "backend add ceph")
-	gateway := m.startRestartable(t, m.both...)
+	gateway := m.startRestartable(t, slices.Concat(m.firstOnly, withCeph(t, m.second, acceptLocks))...)
 	m.awaitReports(t, 2)
 	create := func(bucket string) {
 		plant(t, first, bucket, "content")
