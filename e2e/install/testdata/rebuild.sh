@@ -68,8 +68,8 @@ eventually curl -s http://127.0.0.1:9000
 
 # The gateway gets another port. The key, the CA, the URL and the access key are wrong at first.
 echo 'listen: ":8443"' >>/etc/doorward/gateway.yaml
-printf '%s\n' s3.example.org $live/fullchain.pem ca.key '' 1 http://127.0.0.1:9001 old wrong \
-	$live/privkey.pem ca.crt http://127.0.0.1:9000 y old old-secret | script -qec 'doorward setup' /dev/null
+printf '%s\n' s3.example.org $live/fullchain.pem ca.key '' 1 http://127.0.0.1:9001 y old wrong \
+	$live/privkey.pem ca.crt http://127.0.0.1:9000 old old-secret | script -qec 'doorward setup' /dev/null
 grep -x 'aes256_requests: disks_encrypted' /etc/doorward/gateway.yaml
 . /etc/doorward/client.sh
 doorward user show doorward-backup
