@@ -311,3 +311,12 @@ func TestAnOperationThatTheServerDoesNotRouteIsRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyUsableVersionIDsReachClients(t *testing.T) {
+	for product, want := range map[compat.Product]int{compat.Garage: 0, compat.MinIO: 2} {
+		header := newHeader([]string{"X-Amz-Version-Id", "v", "X-Amz-Copy-Source-Version-Id", "w"})
+		if newRequest(product, "PUT a").HideVersions(header); len(header) != want {
+			t.Errorf("%s: %v", product, header)
+		}
+	}
+}

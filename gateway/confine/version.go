@@ -15,9 +15,21 @@ import (
 // namesVersion reports whether a version id differs from the object itself in a bucket without versions.
 func namesVersion(id string) bool { return id != "" && id != "null" }
 
+func (r *Request) ignoresVersions() bool {
+	return r.Dialect != nil && r.Dialect.Has(compat.ReadsCurrentVersion) && !r.Dialect.Routes(s3.OpListObjectVersions)
+}
+
+// HideVersions removes the version IDs that no request could use from a response. rclone reads each upload back by its ID.
+func (r *Request) HideVersions(header http.Header) {
+	if r.ignoresVersions() {
+		header.Del("X-Amz-Version-Id")
+		header.Del("X-Amz-Copy-Source-Version-Id")
+	}
+}
+
 // CheckVersionRead rejects a read or a copy of a version where the server would take the current object.
 func (r *Request) CheckVersionRead() error {
-	if !r.Dialect.Has(compat.ReadsCurrentVersion) || r.Dialect.Routes(s3.OpListObjectVersions) {
+	if !r.ignoresVersions() {
 		return nil
 	}
 	_, source, _ := strings.Cut(r.CopySource, "?versionId=")
