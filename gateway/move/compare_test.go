@@ -39,6 +39,8 @@ func TestWhenAnObjectDiffersFromItsCopy(t *testing.T) {
 		{"the copy's time has whole seconds", stored{body: "a", etag: parts, written: time.Second / 2}, stored{body: "a", header: copiedAt}, ""},
 		{"its metadata changed after the copy", stored{written: day, header: header("X-Amz-Meta-State", "final")}, stored{}, v1.DiffersMetadata},
 		{"its metadata changed, and the source's clock is slow", stored{}, stored{written: time.Minute, header: header("Cache-Control", "no-store")}, v1.DiffersMetadata},
+		{"rclone dropped a header", stored{header: header("Expires", "1")}, stored{}, v1.DiffersHeaders},
+		{"that header has changed", stored{header: header("Expires", "1")}, stored{header: header("Expires", "2")}, v1.DiffersMetadata},
 		{"only rclone added metadata", stored{header: header("Content-Type", "binary/octet-stream")}, stored{header: copiedAt}, ""},
 		{"a client changed its mtime", stored{header: header("X-Amz-Meta-Mtime", "5")}, stored{header: copiedAt}, v1.DiffersMetadata},
 		{"the source hides it, and has other content", stored{body: "a", isHidden: true}, stored{body: "b"}, v1.DiffersContent},

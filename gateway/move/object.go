@@ -82,7 +82,9 @@ func (b *Bucket) findPrivateFile(ctx context.Context, key string, listed *object
 }
 
 var (
-	standardMetadata = []string{"cache-control", "content-disposition", "content-encoding", "content-language", "content-type", "expires", "x-amz-website-redirect-location"}
+	// droppedMetadata is not copied by rclone, so another copy cannot remove that difference.
+	droppedMetadata  = []string{"expires", "x-amz-website-redirect-location"}
+	standardMetadata = append([]string{"cache-control", "content-disposition", "content-encoding", "content-language", "content-type"}, droppedMetadata...)
 	// copyMetadata is written by rclone, whatever the source has.
 	copyMetadata = []string{"x-amz-meta-btime", "x-amz-meta-md5chksum"}
 	// defaultTypes are what servers report for an object without a content type.

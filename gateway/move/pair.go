@@ -3,6 +3,7 @@ package move
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -98,9 +99,16 @@ func (p *pair) compareMetadata() {
 	if p.source.metadata == nil || p.target.metadata == nil {
 		return
 	}
-	if names := listChangedMetadata(p.source, p.target); len(names) > 0 {
+	names := listChangedMetadata(p.source, p.target)
+	isCopied := func(name string) bool {
+		return !slices.Contains(droppedMetadata, name) || p.target.metadata[name] != ""
+	}
+	switch {
+	case slices.ContainsFunc(names, isCopied):
 		p.kind, p.detail = v1.DiffersMetadata, strings.Join(names, ", ")
-	} else if p.source.isEncrypted && !p.target.isEncrypted {
+	case p.source.isEncrypted && !p.target.isEncrypted:
 		p.kind, p.detail = v1.DiffersEncryption, "the copy is not encrypted"
+	case len(names) > 0:
+		p.kind, p.detail = v1.DiffersHeaders, strings.Join(names, ", ")
 	}
 }

@@ -27,6 +27,7 @@ var differenceTitles = map[string]string{
 	v1.DiffersExtra:      "objects that only the copy has",
 	v1.DiffersContent:    "objects with other content",
 	v1.DiffersMetadata:   "objects with other metadata",
+	v1.DiffersHeaders:    "objects whose copy lacks a header that rclone drops",
 	v1.DiffersTags:       "objects with other tags",
 	v1.DiffersLocks:      "objects with weaker locks",
 	v1.DiffersEncryption: "objects whose copy is not encrypted",
