@@ -42,6 +42,9 @@ func (a *app) completeCopy(ctx context.Context, c *client.Client, s *bucketSwitc
 	if err != nil {
 		return s.describeFailure(err)
 	}
+	if slices.Contains(s.accepted, v1.DiffersHidden) { // its long text is the same for every bucket
+		summary.Differences = slices.DeleteFunc(summary.Differences, func(g differenceGroup) bool { return g.Kind == v1.DiffersHidden })
+	}
 	a.reportComparison(summary)
 	resolved, accepted := s.listResolved(), s.accepted
 	if summary.SourceMissing && s.force { // the record names the wrong server

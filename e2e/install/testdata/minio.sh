@@ -128,18 +128,20 @@ test ! -s output
 follow 7
 follow 8
 list_originals >originals
+refused doorward-move-buckets main builtin project-1 2>denial
+grep 'hides item/image' denial
 write 2>writer.log &
 writer=$!
 until_ test -e acknowledged/39
 follow 9
 cp output moved
-test "$(grep -c 'hides item/image' moved)" = 1
+refused grep 'hides item/image' moved
 touch stop
 wait $writer
 grep -c 503 writer.log
 refused doorward setup --remove-old-storage
 follow 10
-test "$(grep -c 'locks of its objects are lost' output)" = 2
+request "$admin" '/vault/name?retention=' | grep COMPLIANCE
 refused preflight
 follow 11
 follow 12
