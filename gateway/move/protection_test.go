@@ -106,6 +106,17 @@ func TestAProtectionThatIsNotStoredRemainsADifference(t *testing.T) {
 			t.Errorf("a server without tags: %+v, %v", page.Differences, err)
 		}
 	}
+	failed := protect(t, source, target, v1.DiffersTags, "a")
+	if len(failed) != 1 || slices.ContainsFunc(target.requests, func(r Request) bool { return r.Query.Has("tagging") }) {
+		t.Errorf("a server that could take tags for an upload: %v failed, after %v", failed, target.requests)
+	}
+}
+
+func TestAnotherDocumentIsNoMissingProtection(t *testing.T) {
+	source, target := newLockedServer("tagging", "<Error/>"), newLockedServer("tagging", "")
+	if got, _, err := compareAll(source, target, v1.DiffersTags); err == nil {
+		t.Errorf("the differences are %v", got)
+	}
 }
 
 func TestKeysFromTheCallerStayInTheBucket(t *testing.T) {
