@@ -20,7 +20,10 @@ func TestOnlyTrustedProxiesTellTheClientsAddress(t *testing.T) {
 	}{
 		{"a trusted gateway", "127.0.0.0/8", "192.0.2.7", "https", 200},
 		{"a client that names another address before its own", "127.0.0.0/8", "192.0.2.7, 198.51.100.1", "https", 403},
-		{"a proxy that adds the port", "127.0.0.0/8", "198.51.100.1:443, 192.0.2.7:41000", "http, HTTPS", 200},
+		{"a proxy that adds the port", "127.0.0.0/8", "192.0.2.7:41000", "HTTPS", 200},
+		{"an outsider behind an untrusted proxy in the office", "127.0.0.0/8", "198.51.100.1, 192.0.2.7", "https", 403},
+		{"a client without TLS behind that proxy", "127.0.0.0/8", "192.0.2.8, 192.0.2.7", "http, https", 403},
+		{"a colleague behind that proxy", "127.0.0.0/8", "192.0.2.8, 192.0.2.7", "https, https", 200},
 		{"a client without TLS", "127.0.0.0/8", "192.0.2.7", "http", 403},
 		{"no address", "127.0.0.0/8", "", "https", 403},
 		{"somebody else", "203.0.113.0/24", "192.0.2.7", "https", 403},
@@ -61,5 +64,33 @@ func TestTheAddressOfAProxyIsNotItsClients(t *testing.T) {
 		if a := w.call(alice, "GetUser"); a.status != row.want {
 			t.Errorf("%s: %d %s, want %d", row.name, a.status, a.body, row.want)
 		}
+	}
+}
+
+func TestACallMustAlsoBeAllowedForTheClientOfAnUntrustedProxy(t *testing.T) {
+	t.Parallel()
+	w := newWorldAs(t, call.Config{})
+	const actions = "s3:CreateBucket iam:GetUser iam:CreateGroup sts:AssumeRole"
+	inside := w.user("inside", strings.Replace(allow(actions, "*"), `"Effect"`, `"Condition":{"IpAddress":{"aws:SourceIp":"127.0.0.0/8"}},"Effect"`, 1))
+	anywhere := w.user("anywhere", allow(actions, "*"))
+	// GetSessionToken needs no Allow.
+	denied := w.user("denied", `{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Action":"sts:*","Resource":"*","Condition":{"NotIpAddress":{"aws:SourceIp":"127.0.0.0/8"}}}]}`)
+	for _, sent := range []http.Header{{"X-Forwarded-For": {"203.0.113.9"}}, {"X-Forwarded-For": {"127.0.0.1"}, "X-Doorward-Claimed-For": {"203.0.113.9"}}} {
+		w.sent = sent
+		for name, a := range map[string]int{
+			"S3": w.s3(inside, "PUT", "/photos", "").status, "a read": w.call(inside, "GetUser").status,
+			"a change": w.call(inside, "CreateGroup", "GroupName", "a").status, "a call that needs no Allow": w.call(denied, "GetSessionToken").status,
+		} {
+			if a != http.StatusForbidden {
+				t.Errorf("%v, %s: status %d", sent, name, a)
+			}
+		}
+		if a := w.call(anywhere, "GetUser"); a.status != http.StatusOK {
+			t.Errorf("%v, without a condition: %d %s", sent, a.status, a.body)
+		}
+	}
+	w.sent = http.Header{"X-Forwarded-For": {"127.0.0.9"}}
+	if read, token := w.call(inside, "GetUser"), w.call(denied, "GetSessionToken"); read.status != http.StatusOK || token.status != http.StatusOK {
+		t.Errorf("a client inside gets %s and %s", read.body, token.body)
 	}
 }

@@ -22,7 +22,6 @@ import (
 type Host struct {
 	Authorizer *sidecar.Authorizer
 	Socket     string // of sidecar/protocol
-	Gateway    string // of versitygw's protocol
 	HTTP       string // address of /auth, as nginx asks
 
 	dir      string
@@ -59,13 +58,10 @@ func NewHost(ctx context.Context, source sidecar.Source, changes ...func(*sideca
 }
 
 func (h *Host) open() (err error) {
-	h.Socket, h.Gateway = filepath.Join(h.dir, "run", "sidecar.sock"), filepath.Join(h.dir, "run", "versitygw.sock")
+	h.Socket = filepath.Join(h.dir, "run", "sidecar.sock")
 	sockets := daemon.Sockets{Server: sidecar.DefaultServerConfig(), Frontend: frontend.Config{Proxy: &frontend.Nginx}, Log: slog.New(slog.DiscardHandler)}
 	if sockets.Frames, err = (sidecar.Socket{Path: h.Socket, Group: -1}).Listen(); err != nil {
 		return err
-	}
-	if sockets.Gateway, err = (sidecar.Socket{Path: h.Gateway, Group: -1}).Listen(); err != nil {
-		return errors.Join(err, sockets.Close())
 	}
 	if sockets.HTTP, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
 		return errors.Join(err, sockets.Close())

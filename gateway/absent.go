@@ -42,6 +42,9 @@ func (x *exchange) checkNotFound() error {
 	list, listing := x.authzRequest, sidecar.Decision{}
 	list.Method, list.Target = http.MethodGet, before+"?list-type=2"
 	x.gateway.config.Sidecar.AuthorizeObjects(x.in.Context(), &list, &listing, func(*sidecar.Decision) {})
+	if listing.Allowed() && x.applyClaim(&list.Remote, &list.Secure) {
+		x.gateway.config.Sidecar.AuthorizeObjects(x.in.Context(), &list, &listing, func(*sidecar.Decision) {})
+	}
 	if !listing.Allowed() || listing.Bucket != d.Bucket || listing.Key != "" {
 		return nil
 	}

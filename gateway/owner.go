@@ -1,18 +1,10 @@
 package gateway
 
 import (
-	"fmt"
 	"net/http"
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/iam"
-)
-
-// The headers in which a client specifies the expected owner of a bucket. They name accounts of the store, so they are
-// not forwarded to the S3 server.
-const (
-	expectedOwner       = "X-Amz-Expected-Bucket-Owner"
-	expectedSourceOwner = "X-Amz-Source-Expected-Bucket-Owner"
 )
 
 // checkBucketOwner denies an allowed request if a bucket does not belong to the expected owner. It skips denied
@@ -22,26 +14,18 @@ func (x *exchange) checkBucketOwner() error {
 	if !x.isAllowed() || d.Bucket == "" || d.Action == "s3:CreateBucket" {
 		return nil
 	}
-	err := x.checkExpectedOwner(expectedOwner, d.BucketAccount)
+	err := x.checkExpectedOwner(s3.ExpectedOwner, d.BucketAccount)
 	if err == nil && d.CopySource != "" {
-		err = x.checkExpectedOwner(expectedSourceOwner, d.SourceAccount)
+		err = x.checkExpectedOwner(s3.ExpectedSourceOwner, d.SourceAccount)
 	}
 	return err
 }
 
-// checkExpectedOwner compares a bucket's owner with each account in a header.
+// checkExpectedOwner compares a bucket's owner with each account in a header. The header names accounts of the store, so it is not
+// forwarded to the S3 server.
 func (x *exchange) checkExpectedOwner(field string, owner iam.AccountID) error {
-	for _, expected := range x.fields().Values(field) {
-		switch account := iam.AccountID(expected); {
-		case !account.Valid():
-			return newS3Error("InvalidBucketOwnerAWSAccountID", http.StatusBadRequest,
-				fmt.Sprintf("%s is %q; it must be an account number, which has 12 digits.", field, expected))
-		case owner == "":
-			return errOldSidecar
-		case account != owner:
-			return newS3Error(iam.AccessDenied, http.StatusForbidden,
-				fmt.Sprintf("The bucket does not belong to account %s, which %s specifies.", account, field))
-		}
+	if err := s3.CheckOwner(field, x.fields().Values(field), owner); err != nil {
+		return newS3Error(err.Code, s3.Status(err.Code), err.Message)
 	}
 	return nil
 }

@@ -1,14 +1,12 @@
 package gateway
 
 import (
-	"context"
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 
+	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/sidecar"
 )
 
 // TestABucketHasTheOwnerThatTheClientExpects has a bucket of a tenant, who shares it, and one
@@ -27,12 +25,12 @@ func TestABucketHasTheOwnerThatTheClientExpects(t *testing.T) {
 			t.Fatal(status, text)
 		}
 	}
-	prepare("/books", "", expectedOwner, other) // nobody owns it yet
-	prepare("/books?policy", fmt.Sprintf(`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"%s"},"Action":"s3:GetObject","Resource":"arn:aws:s3:::books/*"}]}`, first), expectedOwner, string(library))
+	prepare("/books", "", s3.ExpectedOwner, other) // nobody owns it yet
+	prepare("/books?policy", fmt.Sprintf(`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"%s"},"Action":"s3:GetObject","Resource":"arn:aws:s3:::books/*"}]}`, first), s3.ExpectedOwner, string(library))
 	settle(t)
 	fronts["over the socket"] = front(t, behind, withStore(t), func(c *Config) { c.Sidecar = overSocket(t) })
 	deletion := `<Delete><Object><Key>a</Key></Object></Delete>`
-	copied := []string{"X-Amz-Copy-Source", "books/a", "X-Amz-Tagging-Directive", "REPLACE", expectedSourceOwner}
+	copied := []string{"X-Amz-Copy-Source", "books/a", "X-Amz-Tagging-Directive", "REPLACE", s3.ExpectedSourceOwner}
 	for _, row := range []struct {
 		name         string
 		who          sigv4.Credentials
@@ -42,24 +40,24 @@ func TestABucketHasTheOwnerThatTheClientExpects(t *testing.T) {
 		status       int
 		want         string
 	}{
-		{"the owner of a bucket with a record", librarian, "GET", "/books/a", "", []string{expectedOwner, string(library)}, 404, "NoSuchBucket"},
-		{"the owner of a bucket without one", operator, "GET", "/unrecorded", "", []string{expectedOwner, first}, 200, ""},
-		{"an account that does not own it", operator, "GET", "/unrecorded/a", "", []string{expectedOwner, other}, 403, "does not belong to account 999999999999"},
-		{"two accounts", operator, "GET", "/unrecorded/a", "", []string{expectedOwner, first, expectedOwner, other}, 403, "AccessDenied"},
-		{"no account", operator, "GET", "/unrecorded/a", "", []string{expectedOwner, "backend"}, 400, "InvalidBucketOwnerAWSAccountID"},
-		{"nothing", operator, "GET", "/unrecorded/a", "", []string{expectedOwner, ""}, 400, "InvalidBucketOwnerAWSAccountID"},
+		{"the owner of a bucket with a record", librarian, "GET", "/books/a", "", []string{s3.ExpectedOwner, string(library)}, 404, "NoSuchBucket"},
+		{"the owner of a bucket without one", operator, "GET", "/unrecorded", "", []string{s3.ExpectedOwner, first}, 200, ""},
+		{"an account that does not own it", operator, "GET", "/unrecorded/a", "", []string{s3.ExpectedOwner, other}, 403, "does not belong to account 999999999999"},
+		{"two accounts", operator, "GET", "/unrecorded/a", "", []string{s3.ExpectedOwner, first, s3.ExpectedOwner, other}, 403, "AccessDenied"},
+		{"no account", operator, "GET", "/unrecorded/a", "", []string{s3.ExpectedOwner, "backend"}, 400, "InvalidBucketOwnerAWSAccountID"},
+		{"nothing", operator, "GET", "/unrecorded/a", "", []string{s3.ExpectedOwner, ""}, 400, "InvalidBucketOwnerAWSAccountID"},
 		{"another account in the query", operator, "GET", "/unrecorded/a?x-amz-expected-bucket-owner=" + other, "", nil, 403, "AccessDenied"},
 		{"the owner in the query", operator, "GET", "/unrecorded?X-Amz-Expected-Bucket-Owner=" + first, "", nil, 200, ""},
 		{"a source of another account", operator, "PUT", "/unrecorded/a", "", append(copied, first), 403, "AccessDenied"},
-		{"the owner of a source", operator, "PUT", "/unrecorded/a", "", append(copied, string(library), expectedOwner, first), 200, ""},
-		{"a source that is not read", operator, "GET", "/unrecorded", "", []string{expectedSourceOwner, other}, 200, ""},
-		{"a list of deletions", operator, "POST", "/unrecorded?delete", deletion, []string{expectedOwner, other}, 403, "AccessDenied"},
-		{"a bucket policy, which the store has", librarian, "GET", "/books?policy", "", []string{expectedOwner, other}, 403, "does not belong"},
-		{"a bucket that the caller may not use", outsider, "GET", "/books/b?acl", "", []string{expectedOwner, string(library)}, 403, "is not authorized"},
-		{"the same, and another account", outsider, "GET", "/books/b?acl", "", []string{expectedOwner, other}, 403, "is not authorized"},
-		{"deletions in it", outsider, "POST", "/books?delete", deletion, []string{expectedOwner, string(library)}, 200, "is not authorized"},
-		{"the same, and another account", outsider, "POST", "/books?delete", deletion, []string{expectedOwner, other}, 200, "is not authorized"},
-		{"all buckets", operator, "GET", "/", "", []string{expectedOwner, other}, 200, "unrecorded"},
+		{"the owner of a source", operator, "PUT", "/unrecorded/a", "", append(copied, string(library), s3.ExpectedOwner, first), 200, ""},
+		{"a source that is not read", operator, "GET", "/unrecorded", "", []string{s3.ExpectedSourceOwner, other}, 200, ""},
+		{"a list of deletions", operator, "POST", "/unrecorded?delete", deletion, []string{s3.ExpectedOwner, other}, 403, "AccessDenied"},
+		{"a bucket policy, which the store has", librarian, "GET", "/books?policy", "", []string{s3.ExpectedOwner, other}, 403, "does not belong"},
+		{"a bucket that the caller may not use", outsider, "GET", "/books/b?acl", "", []string{s3.ExpectedOwner, string(library)}, 403, "is not authorized"},
+		{"the same, and another account", outsider, "GET", "/books/b?acl", "", []string{s3.ExpectedOwner, other}, 403, "is not authorized"},
+		{"deletions in it", outsider, "POST", "/books?delete", deletion, []string{s3.ExpectedOwner, string(library)}, 200, "is not authorized"},
+		{"the same, and another account", outsider, "POST", "/books?delete", deletion, []string{s3.ExpectedOwner, other}, 200, "is not authorized"},
+		{"all buckets", operator, "GET", "/", "", []string{s3.ExpectedOwner, other}, 200, "unrecorded"},
 	} {
 		for way, front := range fronts {
 			behind.got = nil
@@ -68,31 +66,10 @@ func TestABucketHasTheOwnerThatTheClientExpects(t *testing.T) {
 				t.Errorf("%s, %s: %d %s, want %d %s", row.name, way, status, text, row.status, row.want)
 			}
 			for _, got := range behind.got {
-				if got.header[expectedOwner] != nil || got.header[expectedSourceOwner] != nil || strings.Contains(strings.ToLower(got.target), "owner") {
+				if got.header[s3.ExpectedOwner] != nil || got.header[s3.ExpectedSourceOwner] != nil || strings.Contains(strings.ToLower(got.target), "owner") {
 					t.Errorf("%s, %s: the server hears of it: %+v", row.name, way, got)
 				}
 			}
 		}
-	}
-}
-
-// old is a sidecar that does not say whose a bucket is.
-type old struct{ Sidecar }
-
-func (s old) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d *sidecar.Decision, each func(*sidecar.Decision)) {
-	s.Sidecar.AuthorizeObjects(ctx, q, d, each)
-	d.BucketAccount, d.SourceAccount = "", ""
-}
-
-func TestAnOwnerThatCannotBeComparedIsRefused(t *testing.T) {
-	t.Parallel()
-	as, behind := user(t, "prudent", everything), &server{}
-	front := front(t, behind, func(c *Config) { c.Sidecar = old{Inside{worldOf(t).authorizer}} })
-	if status, text := send(t, request(t, as, "GET", front, "/bucket/k", sigv4.UnsignedPayload, nil)); status != http.StatusOK {
-		t.Error("without the field:", status, text)
-	}
-	status, text := send(t, request(t, as, "GET", front, "/bucket/k", sigv4.UnsignedPayload, nil, expectedOwner, "000000000000"))
-	if status != http.StatusServiceUnavailable || !strings.Contains(text, "update it") || len(behind.got) != 1 {
-		t.Error("with it:", status, text)
 	}
 }

@@ -148,14 +148,7 @@ func (g *Gateway) redirectToStore(out, in *http.Request) {
 	}
 	out.Host = in.Host
 	g.setProof(out.Header)
-	out.Header.Set("X-Forwarded-For", "unknown")
-	if client := forwarded.Address(in.RemoteAddr); client.IsValid() {
-		out.Header.Set("X-Forwarded-For", client.String())
-	}
-	out.Header.Set("X-Forwarded-Proto", "http")
-	if in.TLS != nil {
-		out.Header.Set("X-Forwarded-Proto", "https")
-	}
+	forwarded.Describe(out.Header, in)
 }
 
 // stateHeader sends the store the state of a bucket on the S3 server.

@@ -19,9 +19,9 @@ const serverTimeout = 5 * time.Minute
 // NewTransport returns a transport for backend servers, with a large pool of idle connections.
 func NewTransport() *http.Transport { return NewTransportTo(nil) }
 
-// NewTransportTo is [NewTransport] for the requests to one server. While DNS fails, a transport uses the last addresses of a name for
-// an hour. If the server's URL has TLS, there is no such limit.
-func NewTransportTo(server *url.URL) *http.Transport { return newTransport(newDialer(server)) }
+// NewTransportTo is [NewTransport] for the requests to one server. If the server's URL has TLS, the transport uses the last addresses
+// of its name while DNS fails.
+func NewTransportTo(server *url.URL) *http.Transport { return newTransport(newDialer(server, nil)) }
 
 // storeUserTimeout ends a pooled connection that a firewall has forgotten. It would also end a connection whose peer does not read for
 // that long, which an S3 server may do during an upload.
@@ -29,22 +29,25 @@ const storeUserTimeout = 30 * time.Second
 
 // NewStoreTransport returns a transport for the store's API at a URL, and at others with the same scheme.
 func NewStoreTransport(store *url.URL) *http.Transport {
-	dialer := newDialer(store)
-	dialer.Net.Control = func(_, _ string, socket syscall.RawConn) error {
+	return newTransport(newDialer(store, func(_, _ string, socket syscall.RawConn) error {
 		return socket.Control(func(fd uintptr) { platform.SetUserTimeout(fd, storeUserTimeout) })
-	}
-	return newTransport(dialer)
+	}))
 }
 
-func newDialer(server *url.URL) *dnscache.Dialer {
-	dialer := &dnscache.Dialer{Net: net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}}
+type dialer interface {
+	DialContext(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// newDialer caches addresses only for TLS. Plain HTTP cannot detect that an address now belongs to another host.
+func newDialer(server *url.URL, control func(network, address string, socket syscall.RawConn) error) dialer {
+	direct := net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second, Control: control}
 	if server != nil && server.Scheme == "https" {
-		dialer.Security = dnscache.TLS
+		return &dnscache.Dialer{Net: direct, Security: dnscache.TLS}
 	}
-	return dialer
+	return &direct
 }
 
-func newTransport(dialer *dnscache.Dialer) *http.Transport {
+func newTransport(dialer dialer) *http.Transport {
 	return &http.Transport{
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := dialer.DialContext(ctx, network, address)

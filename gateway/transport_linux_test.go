@@ -37,11 +37,11 @@ func TestOnlyConnectionsToTheStoreHaveAUserTimeout(t *testing.T) {
 	}
 }
 
-func TestOnlyTLSLiftsTheLimitOnOldAddresses(t *testing.T) {
+func TestOnlyTLSUsesOldAddresses(t *testing.T) {
 	t.Parallel()
-	for server, want := range map[*url.URL]dnscache.Security{nil: dnscache.Plain, {Scheme: "http"}: dnscache.Plain, {Scheme: "https"}: dnscache.TLS} {
-		if got := newDialer(server).Security; got != want {
-			t.Errorf("%v: security %d, want %d", server, got, want)
+	for server, want := range map[*url.URL]bool{nil: false, {Scheme: "http"}: false, {Scheme: "https"}: true} {
+		if _, isCached := newDialer(server, nil).(*dnscache.Dialer); isCached != want {
+			t.Errorf("%v: addresses are cached: %v", server, isCached)
 		}
 	}
 }

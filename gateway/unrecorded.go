@@ -74,7 +74,7 @@ func describeClosed(bucket string) string {
 func (x *exchange) authorizeBuckets(q *sidecar.Attested, names []string) ([]bool, error) {
 	var d sidecar.Decision
 	q.Backend = x.backend.config.Name
-	passes := x.gateway.config.Sidecar.SeesBuckets(x.in.Context(), q, names, &d)
+	passes := x.seesBuckets(*q, names, &d)
 	if len(passes) != len(names) {
 		return nil, newDenialError(&d)
 	}

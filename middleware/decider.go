@@ -19,6 +19,7 @@ type decider struct {
 	sidecar    gateway.Sidecar
 	fetchProof func(context.Context) (string, error) // nil for a sidecar
 	report     func(context.Context, iam.GatewayStatus)
+	close      func() error
 }
 
 func newDecider(config *Config) (*decider, error) {
@@ -26,6 +27,7 @@ func newDecider(config *Config) (*decider, error) {
 		return &decider{
 			sidecar: gateway.Inside{Authorizer: a}, fetchProof: a.GatewayProof,
 			report: func(_ context.Context, s iam.GatewayStatus) { a.RecordGateway(s) },
+			close:  func() error { return nil },
 		}, nil
 	}
 	socket, err := client.New(client.Config{Socket: config.Socket, Name: "middleware", Connections: client.ScaleConnections()}) // it connects on first use
@@ -33,7 +35,7 @@ func newDecider(config *Config) (*decider, error) {
 		return nil, err
 	}
 	return &decider{
-		sidecar: gateway.NewSocket(socket, slog.Default()),
+		sidecar: gateway.NewSocket(socket, slog.Default()), close: socket.Close,
 		report: func(ctx context.Context, s iam.GatewayStatus) {
 			_ = socket.ReportGateway(ctx, (*protocol.GatewayStatus)(&s)) // the status shows a missing report
 		},
@@ -47,12 +49,12 @@ func (d *decider) attach(c *gateway.Config) monitor.Group {
 	return status
 }
 
-// run runs the gateway's background tasks until ctx is done. Requests still need the socket during a graceful shutdown, so it
-// stays open until the handler is garbage collected.
-func (d *decider) run(ctx context.Context, g *gateway.Gateway, status monitor.Group) {
+// run runs the gateway's background tasks until ctx is done, and then disconnects from the sidecar.
+func (d *decider) run(ctx context.Context, g *gateway.Gateway, status monitor.Group) error {
 	monitoring := status.Start(g, program{})
-	_ = g.Run(ctx) // none of these has an error to report
+	_ = g.Run(ctx) // neither has an error to report
 	_ = monitoring.Stop()
+	return d.close()
 }
 
 // program stands for the server in the status, because the middleware does not know its address. Unlike a process ID, the

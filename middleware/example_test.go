@@ -3,29 +3,32 @@ package middleware_test
 import (
 	"context"
 	"log"
+	"net"
 	"net/http"
 
 	"github.com/doorward/doorward/middleware"
 )
 
-var s3 http.Handler // your S3 server
+var (
+	ctx      context.Context
+	s3       http.Handler // your S3 server
+	listener net.Listener
+)
 
 func Example() {
-	ctx := context.Background()
-	handler, err := middleware.New(ctx, s3, middleware.Config{Store: "https://store-1:8470"})
+	listener, err := net.Listen("tcp", ":9000")
 	if err != nil {
 		log.Fatal(err)
 	}
-	log.Fatal(http.ListenAndServe(":9000", handler))
+	err = middleware.Serve(ctx, &http.Server{Handler: s3}, listener, middleware.Config{Store: "https://store-1:8470"})
+	if err != nil {
+		log.Fatal(err)
+	}
 }
 
 func Example_otherRoutes() {
-	handler, err := middleware.New(context.Background(), s3, middleware.Config{Store: "https://store-1:8470"})
-	if err != nil {
-		log.Fatal(err)
-	}
-	site := http.NewServeMux()
-	site.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
-	site.Handle("/", handler)
-	log.Fatal(http.ListenAndServe(":9000", site))
+	public := http.NewServeMux()
+	public.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
+	config := middleware.Config{Store: "https://store-1:8470", Public: public}
+	log.Fatal(middleware.Serve(ctx, &http.Server{Handler: s3}, listener, config))
 }

@@ -252,8 +252,9 @@ func TestTheStatusNamesTheMiddlewaresOwnSettings(t *testing.T) {
 	}
 	s := startSite(t, true)
 	s.cancel() // the report of its middleware has the same name
-	_, err := New(t.Context(), s.objects, Config{Store: secure.URL, Authorizer: s.authorizer})
+	h, err := newHandler(s.objects, Config{Store: secure.URL, Authorizer: s.authorizer})
 	must(t, err)
+	go h.run(t.Context())
 	wait.Until(t, "the report names StoreTLS", func() bool {
 		reports := s.authorizer.Gateways()
 		return len(reports) == 1 && strings.Contains(reports[0].Warning, "StoreTLS")
@@ -270,7 +271,7 @@ func TestAWrongConfigIsRejected(t *testing.T) {
 		{Config{Store: "https://admin:password@store-1"}, "Store must be"},
 		{Config{Store: "https://store-1:8470", Supports: []string{"exact_keys"}}, "exact-keys"},
 	} {
-		if _, err := New(t.Context(), http.NotFoundHandler(), row.config); err == nil || !strings.Contains(err.Error(), row.want) || strings.Contains(err.Error(), "password") {
+		if _, err := newHandler(http.NotFoundHandler(), row.config); err == nil || !strings.Contains(err.Error(), row.want) || strings.Contains(err.Error(), "password") {
 			t.Errorf("%+v: %v, want %q", row.config, err, row.want)
 		}
 	}

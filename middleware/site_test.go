@@ -164,9 +164,10 @@ func (s *site) startSocket() {
 
 // wrap puts the middleware in front of a handler.
 func (s *site) wrap(next http.Handler) http.Handler {
-	handler, err := New(s.ctx, next, s.config)
+	h, err := newHandler(next, s.config)
 	must(s.t, err)
-	return handler
+	go h.run(s.ctx)
+	return h
 }
 
 func (s *site) serve(next http.Handler) *httptest.Server {

@@ -45,7 +45,7 @@ func toServerRequest(out *http.Request) (*http.Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	in := out.WithContext(unroutedContext{out.Context(), parsed.EscapedPath()})
+	in := out.WithContext(out.Context()) // a copy
 	in.RequestURI, in.URL = target, parsed
 	in.Body = cmp.Or[io.ReadCloser](out.Body, http.NoBody)
 	in.Header = canonicalize(out.Header)

@@ -31,9 +31,9 @@ func (i *inquiry) newBucket(name string, owner iam.AccountID, document string) b
 // noBucket stands for what belongs to the caller's own account, such as its sessions.
 func (i *inquiry) noBucket() bucket { return bucket{owner: i.callersAccount()} }
 
-// bucketList stands for the list of buckets that the caller gets.
+// bucketList stands for the list of buckets that the caller gets. A proxy cannot filter it.
 func (i *inquiry) bucketList() bucket {
-	if i.authorizer.config.HideBuckets {
+	if i.authorizer.config.HideBuckets || i.request != nil && i.request.BodyUnseen {
 		return bucket{owner: i.view.Account}
 	}
 	return i.noBucket()

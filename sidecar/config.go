@@ -28,8 +28,11 @@ type Config struct {
 	// Empty: [iam.MainBackend].
 	Backend string
 	// HideBuckets says that the S3 server lists the buckets of every account to whoever may list any, so that
-	// only the store's first account may.
+	// only the store's first account may. That always applies to the requests of proxies.
 	HideBuckets bool
+	// Supports names operations, such as PutBucketWebsite, and groups, such as versioning, that the S3 server behind a proxy supports
+	// beyond the core operations. A proxy's other requests get 501.
+	Supports []string
 
 	// Prove is how often the sidecar asks whether it is current. It must be well
 	// below the store's max staleness; it is also how much staler than the truth a

@@ -12,8 +12,7 @@
 // policies and signing keys in its caches, whose bounds are in DESIGN.md.
 //
 // S3 servers ask through packages of their own: sidecar/server (frames of
-// sidecar/protocol on a unix socket), sidecar/versitygw (its private IAM protocol),
-// and sidecar/frontend (HTTP forward-auth).
+// sidecar/protocol on a unix socket) and sidecar/frontend (HTTP forward-auth).
 //
 // An Authorizer in a program of its own or inside an S3 server in Go is the same
 // thing: [New], [Authorizer.Run] beside it, [Authorizer.Authorize].

@@ -62,7 +62,7 @@ func TestBucketsOfOtherAccountsPassForNone(t *testing.T) {
 	}
 }
 
-// TestAListOfAllBucketsIsForTheFirstAccount asks as proxies do, and as versitygw does.
+// TestAListOfAllBucketsIsForTheFirstAccount asks with a request, and with an action.
 func TestAListOfAllBucketsIsForTheFirstAccount(t *testing.T) {
 	t.Parallel()
 	const tenant = iam.AccountID("111111111111")

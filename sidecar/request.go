@@ -69,6 +69,7 @@ type Request struct {
 	// BodyUnseen says that the caller is a proxy, which sends on a body at which it does not look. What can have the
 	// S3 server write into buckets that the body names then needs the right to write everywhere. The
 	// request also has to be allowed without header fields that stand in its query: not every S3 server looks there.
+	// Its operation must be in Config.Supports or a core operation, and only the store's first account can list buckets.
 	BodyUnseen bool
 	// LengthUntold says that this proxy never tells Content-Length. Its uploads count nothing then; otherwise one
 	// without a length is refused to who has a limit for uploads.

@@ -20,7 +20,7 @@ func checkLockout(c *call.Call, asked *s3.Result, b *iam.Bucket) error {
 	policies.Resource = &authz.Policy{Name: "policy of bucket " + b.Name, Document: b.Policy}
 	var d authz.Decision
 	for _, action := range []s3.Action{s3.DeleteBucketPolicy, s3.PutBucketPolicy} {
-		d = authz.Reference(policies, &authz.Request{
+		d = c.Evaluate(policies, &authz.Request{
 			Principal: c.Caller.Principal, Action: action.Name(), Resource: need.Resource, ResourceAccount: c.EvaluatedOwner(b.Account),
 			Context: bucketConditions(c, asked, need, b.Account),
 		})

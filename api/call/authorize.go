@@ -2,8 +2,6 @@ package call
 
 import (
 	"cmp"
-	"net"
-	"net/netip"
 	"strconv"
 	"strings"
 	"sync"
@@ -102,13 +100,18 @@ func (c *Authorization) decideFor(who *authz.Identity, permission string, t Targ
 	}
 	policies := who.Policies
 	policies.Trust = trust
-	return authz.ReferenceBy(c.Node.Document, policies, &authz.Request{
+	return c.Evaluate(policies, &authz.Request{
 		Principal:       who.Principal,
 		Action:          permission,
 		Resource:        string(t.ARN),
 		ResourceAccount: c.EvaluatedOwner(c.Caller.OwnerOf(c.View, t.ARN)),
 		Context:         c.conditions(permission, t),
 	})
+}
+
+// Evaluate decides a request whose context began with [Authorization.Connection]; see [guard.Connection.Evaluate].
+func (c *Authorization) Evaluate(policies authz.Policies, r *authz.Request) authz.Decision {
+	return c.connection().Evaluate(c.Node.Document, policies, r)
 }
 
 // NoteUse records that the caller used an action.
@@ -174,9 +177,14 @@ func (c *Authorization) Connection() *authz.Context {
 
 // connection describes how the request arrived.
 func (c *Request) connection() guard.Connection {
-	return guard.Connection{
+	connection := guard.Connection{
 		Region: c.Node.Region, Secure: c.HTTP.TLS != nil, SourceIP: c.sourceIP, UserAgent: c.HTTP.Header.Get("User-Agent"), Referer: c.HTTP.Header.Get("Referer"),
+		IsClaimedPlain: c.claim.IsPlain,
 	}
+	if c.claim.Address.IsValid() {
+		connection.ClaimedIP = c.claim.Address.String()
+	}
+	return connection
 }
 
 // DescribeCommon sets the condition keys that depend on neither the caller nor the connection.
@@ -214,17 +222,6 @@ func KeysOf(tags []iam.Tag) []string {
 		keys[i] = t.Key
 	}
 	return keys
-}
-
-// parsePeer returns the IP address in remote, which is the connection's address or the client address that a trusted proxy reported.
-// It is zero if remote has none.
-func parsePeer(remote string) netip.Addr {
-	host, _, err := net.SplitHostPort(remote)
-	if err != nil {
-		host = remote
-	}
-	addr, _ := netip.ParseAddr(host)
-	return addr.Unmap().WithZone("")
 }
 
 // DefaultSession is the session duration in seconds if the call specifies none.

@@ -86,7 +86,7 @@ func (c *Request) administers(v *state.View, user iam.Ref) []authz.Record {
 	for _, permission := range administration {
 		ctx := c.context()
 		who.Describe(ctx)
-		d := authz.ReferenceBy(c.Parse, who.Policies, &authz.Request{
+		d := c.Connection.Evaluate(c.Parse, who.Policies, &authz.Request{
 			Principal: who.Principal, Action: permission, Resource: string(any), ResourceAccount: user.Account, Context: ctx,
 		})
 		if !d.Allowed() {

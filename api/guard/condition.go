@@ -13,6 +13,29 @@ import (
 type Connection struct {
 	Region, SourceIP, UserAgent, Referer string
 	Secure                               bool
+
+	// ClaimedIP and IsClaimedPlain describe the client that an untrusted peer reports, if any.
+	ClaimedIP      string
+	IsClaimedPlain bool
+}
+
+// Evaluate decides a request whose context describes the connection, and then for the claimed client. It returns the stricter
+// decision. The context is not valid afterwards.
+func (c Connection) Evaluate(parse func(policy.Kind, string) *policy.Document, policies authz.Policies, r *authz.Request) authz.Decision {
+	d := authz.ReferenceBy(parse, policies, r)
+	if c.ClaimedIP == "" && !c.IsClaimedPlain || Forbids(d) {
+		return d
+	}
+	if c.ClaimedIP != "" {
+		r.Context.Set(policy.SourceIP, c.ClaimedIP)
+	}
+	if c.IsClaimedPlain {
+		r.Context.Set(policy.SecureTransport, "false")
+	}
+	if claimed := authz.ReferenceBy(parse, policies, r); Forbids(claimed) || d.Allowed() && !claimed.Allowed() {
+		return claimed
+	}
+	return d
 }
 
 // Describe adds the condition keys of the connection and of the time.

@@ -78,7 +78,7 @@ func (c *Request) decide(q *query) authz.Decision {
 			policies.Resource = &authz.Policy{Name: "policy of bucket " + b.Name, Document: b.Policy}
 		}
 	}
-	return authz.ReferenceBy(c.Parse, policies, &authz.Request{
+	return c.Connection.Evaluate(c.Parse, policies, &authz.Request{
 		Principal: c.Caller.Principal, Action: q.permission, Resource: string(q.on.ARN), ResourceAccount: c.Caller.EvaluatedAs(owner), Context: ctx,
 	})
 }

@@ -25,6 +25,8 @@ const (
 // Status returns the HTTP status of a code that Map refuses with.
 func Status(code iam.Code) int {
 	switch code {
+	case iam.AccessDenied:
+		return http.StatusForbidden
 	case MethodNotAllowed:
 		return http.StatusMethodNotAllowed
 	case NotImplemented:

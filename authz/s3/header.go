@@ -121,7 +121,7 @@ var readable = func() (s head.Set) {
 func (r *Result) readHeaders(x *head.Index) error {
 	r.head = x
 	if x.OtherAmz {
-		if err := checkOthers(x); err != nil {
+		if err := r.readOthers(x); err != nil {
 			return err
 		}
 	}
@@ -142,12 +142,17 @@ func (r *Result) readHeaders(x *head.Index) error {
 	return nil
 }
 
-// checkOthers refuses what the headers that have no name ask for.
-func checkOthers(x *head.Index) error {
+// readOthers reads the headers that have no field.
+func (r *Result) readOthers(x *head.Index) error {
 	for i, f := range x.Fields {
-		if f == 0 && isAutoExtract(x.Headers[i].Name) {
-			return errAutoExtract(x.Headers[i].Name)
+		if f != 0 {
+			continue
 		}
+		header := &x.Headers[i]
+		if isAutoExtract(header.Name) {
+			return errAutoExtract(header.Name)
+		}
+		r.noteExpectedOwner(header.Name, head.Trim(header.Value))
 	}
 	return nil
 }

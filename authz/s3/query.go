@@ -47,6 +47,7 @@ func (r *Result) readOther(name, raw string) error {
 			if isAutoExtract(name) {
 				return errAutoExtract(name)
 			}
+			r.noteExpectedOwner(name, raw) // an account number needs no escapes
 			if !isMetadata(name) && headerForm(name) == 0 {
 				return nil // of the signature, or a header that is not forwarded
 			}

@@ -111,6 +111,8 @@ type Result struct {
 	// Missing is the body that was not given and without which the needs
 	// (DeleteBody, FormBody) or some condition keys (see Need.Unknown) are not known.
 	Missing Body
+	// ExpectedOwners and ExpectedSourceOwners are the values of [ExpectedOwner] and [ExpectedSourceOwner], in headers and in the query.
+	ExpectedOwners, ExpectedSourceOwners []string
 
 	request *Request    // that was mapped
 	head    *head.Index // of the request
@@ -141,6 +143,7 @@ func (r *Result) reset() {
 	r.Operation, r.Style, r.Evaluation, r.Missing = 0, 0, 0, NoBody
 	r.Place = Place{}
 	r.Needs = r.Needs[:0]
+	r.ExpectedOwners, r.ExpectedSourceOwners = nil, nil
 	r.sub, r.params, r.open, r.have, r.empty, r.kept = plain, 0, 0, 0, 0, 0
 	r.tags, r.names, r.listed, r.deletes = r.tags[:0], r.names[:0], r.listed[:0], r.deletes[:0]
 	r.sources, r.reading, r.doubtful = r.sources[:0], 0, 0

@@ -13,7 +13,7 @@ import (
 type Dev struct {
 	*Process
 	Endpoint, HTTP, Gateway      string // URLs of the API, the sidecar and the gateway
-	Socket, Data                 string // paths of versitygw's socket and the data directory
+	Frames, Data                 string // paths of the sidecar's socket and the data directory
 	AccessKeyID, SecretAccessKey string // may be empty if the data directory was not new
 }
 

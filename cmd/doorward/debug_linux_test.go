@@ -223,7 +223,7 @@ func TestTheDebugArchiveHasNoSecret(t *testing.T) {
 	session := s.issueCredentials()
 	s.startGateway(clients, gatewayHealth, api, peer, echo.Listener.Addr().String())
 	s.env = append(s.env, "DOORWARD_JOIN_TOKEN="+s.joinToken("join token in a variable"))
-	s.start(sidecarHealth, "sidecar", "--name", "sidecar", "--state", "sidecar", "--nodes", peer, "--socket", "", "--versitygw-socket", "", "--http", sidecarHealth,
+	s.start(sidecarHealth, "sidecar", "--name", "sidecar", "--state", "sidecar", "--nodes", peer, "--socket", "", "--http", sidecarHealth,
 		"--minio-token-file", s.write("minio-token", s.plant("MinIO's token")))
 	s.get("http://"+clients+"/photos/a.jpg", &session)
 	s.get("http://"+clients+"/photos/a.jpg?X-Amz-Signature="+s.plant("presigned URL"), nil)

@@ -161,7 +161,6 @@ func startDev(ts *testscript.TestScript, neg bool, args []string) {
 	var ready struct{ Endpoint, Socket, AccessKeyID, SecretAccessKey string }
 	ts.Check(json.Unmarshal(line, &ready))
 	ts.Setenv("DOORWARD_ENDPOINT", ready.Endpoint)
-	ts.Setenv("SOCKET", ready.Socket)
 	if ready.SecretAccessKey != "" {
 		ts.Setenv("AWS_ACCESS_KEY_ID", ready.AccessKeyID)
 		ts.Setenv("AWS_SECRET_ACCESS_KEY", ready.SecretAccessKey)

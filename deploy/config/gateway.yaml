@@ -77,6 +77,8 @@ backend_key_file: /etc/doorward/backend.key
 
 # The address for health and metrics, and the request log file (JSON lines).
 #http: 127.0.0.1:8476
+# Serve the metrics that name accounts and buckets, although http is not a loopback address.
+#account_metrics: false
 #request_log: ""
 # /readyz returns 503 while the S3 server is not responding, for load balancers that can fail over.
 #ready_needs_backend: false

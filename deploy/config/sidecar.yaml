@@ -24,32 +24,34 @@ nodes: ["127.0.0.1:8471"]
 #regions: []
 #any_region: false
 
-# Only the store's first account may list buckets: versitygw, and S3 servers behind a proxy or Envoy, list
-# the buckets of all accounts.
+# Only the store's first account may list buckets, because your own S3 server lists those of all accounts.
+# That always applies to proxies and Envoy.
 #hide_buckets: false
+
+# Operations and groups, such as [tags, versioning], that the S3 server behind a proxy or Envoy supports beyond
+# the core operations. All others get 501.
+#backend_supports: []
 
 # The maximum memory of compiled bucket policies; 0 is the default of 128 MiB.
 #bucket_policy_cache_mib: 0
 
-# Local users whose S3 servers may connect, such as [versitygw], in addition to doorward. Empty: root.
+# Local users whose S3 servers may connect, such as [my-s3], in addition to doorward. Empty: root.
 users: []
 # Restrict each kind of query to some of these users.
 #check_users: []
 #verify_users: []
 #chunk_users: []
 #key_users: []
-#versitygw_users: []
 
-# Addresses for S3 servers, versitygw and proxies. Systemd holds these addresses: change them in
-# doorward-sidecar.socket, doorward-versitygw.socket and doorward-auth.socket as well.
+# Addresses for S3 servers and proxies. Systemd holds these addresses: change them in
+# doorward-sidecar.socket and doorward-auth.socket as well.
 #socket: /run/doorward/sidecar.sock
-#versitygw_socket: /run/doorward/versitygw.sock
 #http: 127.0.0.1:8475
 # Health and metrics for other hosts, such as ":8476".
 #metrics: ""
 #group: ""
 
-# Proxies call /auth/nginx, /auth/caddy, /auth/haproxy and /auth/traefik; this setting also enables /auth.
+# The proxy in front of the S3 server: nginx, caddy, haproxy or traefik. Empty: /auth and Keystone's /v3 return 404.
 #proxy: ""
 # The token of MinIO's webhook, which enables /minio/authz.
 #minio_token_file: ""

@@ -5,7 +5,7 @@ set -e
 case "$1" in
 remove | 0)
 	systemctl disable --now doorward.service doorward-sidecar.service doorward-gateway.service doorward-objects.service \
-		doorward-sidecar.socket doorward-versitygw.socket doorward-auth.socket doorward-backup.timer
+		doorward-sidecar.socket doorward-auth.socket doorward-backup.timer
 	systemctl stop 'doorward-s3@*'
 	systemctl disable doorward-s3@.service
 	;;

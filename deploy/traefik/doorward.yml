@@ -1,6 +1,7 @@
 # The S3 server gets an address as Host, and so finds the bucket in the path alone, as the
 # sidecar did, whatever names it has. Clients have to use path-style requests: others are
 # refused if the sidecar's setting endpoints has the host name.
+# Set `proxy: traefik` in the sidecar's settings.
 #
 # Traefik asks without the body, and without Content-Length: POST ?delete and browser forms
 # are refused, and so are uploads of clients that sign Content-Length, such as

@@ -28,7 +28,7 @@ type history struct {
 	*rand.Rand
 	admin             *client.Client
 	toGateway         *http.Client
-	gateway, direct   string // addresses; direct is versitygw with a sidecar
+	gateway, direct   string // addresses; direct is a gateway without an access log, which queries the sidecar
 	process           *process.Process
 	logsReads         bool
 	users             []*member
@@ -92,8 +92,12 @@ func newHistory(t *testing.T, seed uint64) *history {
 	if err := os.Mkdir(h.path("direct"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	h.start("http://"+h.direct+"/healthz", []string{"ROOT_ACCESS_KEY=backend", "ROOT_SECRET_KEY=backend-secret"}, "versitygw",
-		"--quiet", "--health", "/healthz", "--port", h.direct, "--iam-standalone-endpoint", h.path("data/versitygw.sock"), "posix", "--sidecar", t.TempDir(), h.path("direct"))
+	server := must(freeport.Address())
+	h.start("http://"+server+"/healthz", []string{"ROOT_ACCESS_KEY=backend", "ROOT_SECRET_KEY=backend-secret"}, "versitygw",
+		"--quiet", "--health", "/healthz", "--port", server, "posix", "--sidecar", t.TempDir(), h.path("direct"))
+	health := must(freeport.Address())
+	h.start("http://"+health+"/readyz", nil, "doorward", "gateway", "--listen", h.direct, "--http", health, "--access-log-bucket", "none",
+		"--backend", "http://"+server, "--backend-key-file", h.path("key"), "--sidecar-socket", h.path("data/sidecar.sock"), "--state", h.path("direct-state"))
 	h.launchGateway()
 	for _, host := range []string{h.gateway, h.direct} {
 		for _, target := range []string{"", "/open/a", "/tls/a"} {

@@ -111,7 +111,7 @@ func (h *history) checkExplanation(by *credential) {
 		h.Fatalf("the denial of %s is listed as %+v", by.AccessKeyID, r)
 	}
 	want := "DENY"
-	if len(r.Undetermined) > 0 && r.Policy == "" && r.Allow == nil { // versitygw does not supply every condition key
+	if len(r.Undetermined) > 0 && r.Policy == "" && r.Allow == nil { // the denial does not retain every condition key
 		want = "NEED"
 	}
 	x, _, err := client.Do(h.Context(), h.admin, v1.Explain, *r.Explain)

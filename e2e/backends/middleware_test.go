@@ -1,11 +1,8 @@
 package backends
 
 import (
-	"context"
-	"net"
 	"net/http"
 	"net/http/httptest"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -19,6 +16,7 @@ import (
 	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/middleware"
+	"github.com/doorward/doorward/middleware/middlewaretest"
 )
 
 // startMiddleware serves gofakes3 with the middleware, beside `doorward dev`. The site's backend is gofakes3 without it.
@@ -26,17 +24,9 @@ func startMiddleware(t *testing.T) *site {
 	objects := gofakes3.New(s3mem.New()).Server()
 	direct := httptest.NewServer(objects)
 	t.Cleanup(direct.Close)
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	url := "http://" + listener.Addr().String()
+	listener, url := middlewaretest.Listen(t)
 	dev := process.StartDevFor(t, program(t, "doorward"), shortTempDir(t), "--s3-url", url)
-	ctx, cancel := context.WithCancel(context.Background())
-	t.Cleanup(cancel)
-	handler, err := middleware.New(ctx, objects, middleware.Config{Store: dev.Endpoint, Socket: filepath.Join(dev.Data, "sidecar.sock")})
-	must(t, err)
-	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler}}
-	server.Start()
-	t.Cleanup(server.Close)
+	middlewaretest.Serve(t, &http.Server{Handler: objects}, listener, middleware.Config{Store: dev.Endpoint, Socket: dev.Frames})
 	root := sigv4.Credentials{AccessKeyID: iam.AccessKeyID(dev.AccessKeyID), Secret: dev.SecretAccessKey}
 	return &site{
 		dev:     &stage.BuiltIn{Endpoint: dev.Endpoint, S3: url, Data: dev.Data, AccessKey: dev.AccessKeyID, SecretKey: dev.SecretAccessKey},

@@ -21,6 +21,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/freeport"
 	"github.com/doorward/doorward/middleware"
+	"github.com/doorward/doorward/middleware/middlewaretest"
 )
 
 // costSite has one gofakes3 in this process, behind the middleware and behind a gateway. Both query the same sidecar.
@@ -47,10 +48,9 @@ func startCostSite(b *testing.B) *costSite {
 	const doorward = "../../bin/doorward"
 	dev := process.StartDevFor(b, doorward, dir)
 	socket, keyFile := filepath.Join(dev.Data, "sidecar.sock"), filepath.Join(dir, "key")
-	handler, err := middleware.New(b.Context(), objects, middleware.Config{Store: dev.Endpoint, Socket: socket})
-	s.must(err)
-	wrapped, direct := httptest.NewServer(handler), httptest.NewServer(objects)
-	b.Cleanup(wrapped.Close)
+	listener, wrapped := middlewaretest.Listen(b)
+	middlewaretest.Serve(b, &http.Server{Handler: objects}, listener, middleware.Config{Store: dev.Endpoint, Socket: socket})
+	direct := httptest.NewServer(objects)
 	b.Cleanup(direct.Close)
 	address, err := freeport.Address()
 	s.must(err)
@@ -59,7 +59,7 @@ func startCostSite(b *testing.B) *costSite {
 		"--backend-key-file", keyFile, "--listen", address, "--sidecar-socket", socket, "--http", "", "--store", dev.Endpoint, "--state", dir)
 	s.must(err)
 	b.Cleanup(func() { _ = gateway.Kill() })
-	s.processes, s.middleware, s.gateway = []*process.Process{dev.Process, gateway}, wrapped.URL, "http://"+address
+	s.processes, s.middleware, s.gateway = []*process.Process{dev.Process, gateway}, wrapped, "http://"+address
 	s.key = sigv4.Credentials{AccessKeyID: iam.AccessKeyID(dev.AccessKeyID), Secret: dev.SecretAccessKey}
 	s.must(gateway.Until(b.Context(), func() error { return s.send(s.gateway, http.MethodPut, 1) }))
 	return s

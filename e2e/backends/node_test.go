@@ -84,14 +84,14 @@ func (n *node) newMember(t *testing.T) []string {
 	return []string{"--nodes", n.peer, "--name", fmt.Sprint("s3-", n.members), "--token-file", token, "--state", shortTempDir(t)}
 }
 
-// startSidecar starts the sidecar of a named server, and returns the URL for versitygw's audit log.
+// startSidecar starts the sidecar of a named server, and returns the URL for MinIO's audit log.
 func (n *node) startSidecar(t *testing.T, backend string) string {
 	address, dir := freeAddress(t), shortTempDir(t)
 	must(t, os.WriteFile(filepath.Join(dir, "token"), []byte("Bearer a-long-webhook-token"), 0o600))
 	startListener(t, address, program(t, "doorward"), append([]string{"sidecar", "--http", address, "--socket", filepath.Join(dir, "sidecar.sock"),
 		"--backend-name", backend, "--minio-token-file", filepath.Join(dir, "token")}, n.newMember(t)...)...)
 	frontend{health: "http://" + address}.awaitReady(t)
-	return "http://" + address + "/versitygw/audit?token=a-long-webhook-token"
+	return "http://" + address + "/minio/audit"
 }
 
 // join starts a gateway of some build, which may never become ready.

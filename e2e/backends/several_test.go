@@ -16,7 +16,6 @@ import (
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -282,20 +281,19 @@ func TestAWriteThatOutlastsAFreezeIsNotAcknowledged(t *testing.T) {
 	wantObject(t, p.backend, "photos", "late")
 }
 
-func TestAServerWithOnlyASidecarServesOnlyItsBuckets(t *testing.T) {
+func TestAGatewayWithOneServerServesOnlyItsBuckets(t *testing.T) {
 	t.Parallel()
 	p := startPair(t, servers["versitygw"])
 	p.command(t, "backend add ceph")
 	dir := shortTempDir(t)
-	direct, err := stage.StartVersitygwWith(t.Context(), program(t, "versitygw"), dir, p.second.key, "--iam-standalone-endpoint", filepath.Join(p.dev.Data, "versitygw.sock"))
-	must(t, err)
-	t.Cleanup(func() { _ = direct.Kill() })
+	direct := startVersitygw(t, dir, p.second.key)
+	front := p.startGateway(t, "--backend", direct.URL, "--backend-key-file", writeKey(t, p.second.key))
 	for _, bucket := range []string{"here", "there", "unrecorded"} {
 		plant(t, endpoint{direct.URL, p.second.key}, bucket, bucket)
 	}
 	p.command(t, "bucket assign here 000000000000")
 	p.command(t, "bucket assign there 000000000000 --backend ceph")
-	olga := endpoint{direct.URL, p.createUser(t, "olga", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"*"}]}`).key}
+	olga := endpoint{front.url, p.createUser(t, "olga", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"*"}]}`).key}
 	wantObject(t, olga, "here", "here")
 	wantObject(t, olga, "there", "403")
 	wantObject(t, olga, "unrecorded", "403")

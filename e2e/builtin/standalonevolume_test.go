@@ -49,7 +49,7 @@ func TestStandaloneStartsAgainAfterFSGroup(t *testing.T) {
 	s := newStandalone(t)
 	s.start("DOORWARD_BUCKETS=app")
 	s.expect("200 OK", s.send("s3", "PUT", s.s3+"/app/a", "kept"))
-	for _, socket := range []string{"sidecar.sock", "versitygw.sock", "backend/s3.sock"} {
+	for _, socket := range []string{"sidecar.sock", "backend/s3.sock"} {
 		_, err := os.Stat(filepath.Join(s.dir, socket))
 		s.must(err)
 	}

@@ -25,7 +25,7 @@ func TestNginxNeverReusesADecisionBelowAnInheritedCache(t *testing.T) {
 			caching := nginx
 			caching.edit = edit + "; s,^http {,& proxy_cache_path " + t.TempDir() + " keys_zone=site:1m; proxy_cache site; proxy_cache_valid 200 10m;," +
 				"; s,^worker_processes,user root; &,"
-			url := caching.startWithSidecar(t, server.Listener.Addr().String(), frontend.New(frontend.Config{}, insideAuthorizer))
+			url := caching.startWithSidecar(t, server.Listener.Addr().String(), frontend.New(frontend.Config{Proxy: &frontend.Nginx}, insideAuthorizer))
 			if status := <-startRequest(t, http.MethodGet, url+"/bucket/a", ""); status != http.StatusOK {
 				t.Fatalf("the allowed request got %d", status)
 			}
@@ -43,7 +43,7 @@ func TestADownloadHasOnlyItsOwnCacheControl(t *testing.T) {
 	defer server.Close()
 	for _, p := range []deployed{nginx, caddy, haproxy} {
 		t.Run(p.program, func(t *testing.T) {
-			url := p.startWithSidecar(t, server.Listener.Addr().String(), frontend.New(frontend.Config{}, insideAuthorizer))
+			url := p.startWithSidecar(t, server.Listener.Addr().String(), frontend.New(frontend.Config{Proxy: &frontend.Nginx}, insideAuthorizer))
 			r, _ := http.NewRequest(http.MethodGet, url+"/bucket/a", nil)
 			if err := sigv4.Sign(r, signer(inside.root), "us-east-1", sigv4.S3, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {
 				t.Fatal(err)

@@ -46,8 +46,7 @@ type theatre struct {
 // The two theatres of this run, each for all tests, because starting servers for
 // each row would take minutes.
 var (
-	// gateway is a stock versitygw. Its protocol has no word for an expired session,
-	// so it says InvalidToken.
+	// gateway is a gateway that queries a sidecar's socket, in front of a stock versitygw.
 	gateway theatre
 	// inside is a net/http server with Doorward in it.
 	inside           theatre
@@ -87,7 +86,7 @@ func play(m *testing.M) (code int, err error) {
 		return 1, fmt.Errorf("%w (make test-all builds the programs)", err)
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	gateway = theatre{name: "versitygw", expired: "InvalidToken",
+	gateway = theatre{name: "versitygw", expired: "ExpiredToken",
 		Site: clients.Site{S3: s.S3, IAM: s.Endpoint, Dir: config.Dir, Doorward: doorward},
 		root: clients.Credential{AccessKey: s.AccessKey, Secret: s.SecretKey}}
 

@@ -39,7 +39,7 @@ func TestAProxyWaitsForTheLongestDelayOfARateLimit(t *testing.T) {
 func (p deployed) testDelayingSidecar(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()
-	sidecar := frontend.New(frontend.Config{}, insideAuthorizer)
+	sidecar := frontend.New(frontend.Config{Proxy: &frontend.Nginx}, insideAuthorizer)
 	url := p.startWithSidecar(t, server.Listener.Addr().String(), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.Header.Get("Authorization"), "AWS4") {
 			time.Sleep(25 * time.Second) // as docs/accounts.md states
@@ -65,7 +65,7 @@ func (p deployed) testFrozenSidecar(t *testing.T) {
 		}
 	}))
 	defer server.Close()
-	sidecar := frontend.New(frontend.Config{}, insideAuthorizer)
+	sidecar := frontend.New(frontend.Config{Proxy: &frontend.Nginx}, insideAuthorizer)
 	url := p.startWithSidecar(t, server.Listener.Addr().String(), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case <-frozen:

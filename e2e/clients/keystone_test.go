@@ -1,10 +1,12 @@
 package clients_test
 
 import (
+	"encoding/json"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -29,6 +31,7 @@ func TestServersThatAskKeystone(t *testing.T) {
 	key := createKey(t, inside, "ceph-reader")
 	reader, root := signer(key), signer(inside.root)
 	session := signer(assume(t, inside, key, `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":"*"}]}`))
+	tenant := createTenantWithBucket(t, "keystone-lab")
 	wrong, unknown := reader, reader
 	wrong.Secret, unknown.AccessKeyID = "wrong", "NOBODY"
 	for _, server := range []struct {
@@ -57,6 +60,14 @@ func TestServersThatAskKeystone(t *testing.T) {
 				{"and does not write", reader, proxied, "PUT", "/photos/dog", "403 AccessDenied"},
 				{"nor does a session", session, proxied, "PUT", "/photos/dog", "403 AccessDenied"},
 				{"which reads", session, proxied, "GET", "/photos/cat", "200"},
+				{"a tenant creates its assigned bucket", tenant, proxied, "PUT", "/keystone-lab", "200"},
+				{"and uploads to it", tenant, proxied, "PUT", "/keystone-lab/a", "200"},
+				{"and downloads", tenant, proxied, "GET", "/keystone-lab/a", "200"},
+				{"but cannot read another bucket", tenant, proxied, "GET", "/photos/cat", "403 AccessDenied"},
+				{"or list all buckets", tenant, proxied, "GET", "/", "403 AccessDenied"},
+				{"which the operator can", root, proxied, "GET", "/", "200"},
+				{"an operation outside backend_supports", root, proxied, "DELETE", "/photos?encryption", "501 NotImplemented"},
+				{"leaves the bucket", root, proxied, "GET", "/photos/cat", "200"},
 				{"the server itself knows who", session, direct, "GET", "/photos/cat", "200"},
 				{"not what", reader, direct, "PUT", "/photos/dog", "200"},
 				{"a wrong secret", wrong, direct, "GET", "/photos/cat", "403 SignatureDoesNotMatch"},
@@ -70,6 +81,25 @@ func TestServersThatAskKeystone(t *testing.T) {
 	}
 }
 
+// createTenantWithBucket returns the key of a user in a new account, which owns the bucket of the same name.
+func createTenantWithBucket(t *testing.T, name string) sigv4.Credentials {
+	command := func(line string) []byte {
+		run := exec.Command(inside.Doorward, strings.Fields(line+" --output json")...)
+		run.Env = []string{"HOME=" + t.TempDir(), "DOORWARD_ENDPOINT=" + inside.IAM, "AWS_ACCESS_KEY_ID=" + inside.root.AccessKey, "AWS_SECRET_ACCESS_KEY=" + inside.root.Secret}
+		run.Stderr = t.Output()
+		out, err := run.Output()
+		must(t, err)
+		return out
+	}
+	command("account create " + name)
+	command("bucket assign " + name + " " + name)
+	var user struct {
+		Key iam.AccessKeyID `json:"access_key_id"`
+	}
+	must(t, json.Unmarshal(command("user create ada --secret-key Tenant-Secret-1 --policy readwrite --account "+name), &user))
+	return sigv4.Credentials{AccessKeyID: user.Key, Secret: "Tenant-Secret-1"}
+}
+
 func signer(c clients.Credential) sigv4.Credentials {
 	return sigv4.Credentials{AccessKeyID: iam.AccessKeyID(c.AccessKey), Secret: c.Secret, Token: c.Token}
 }
@@ -78,7 +108,7 @@ func signer(c clients.Credential) sigv4.Credentials {
 // it starts.
 func askingSettings(t *testing.T, begins string) string {
 	t.Helper()
-	door := httptest.NewServer(frontend.New(frontend.Config{}, insideAuthorizer))
+	door := httptest.NewServer(frontend.New(frontend.Config{Proxy: &frontend.Nginx}, insideAuthorizer))
 	t.Cleanup(door.Close)
 	page, err := os.ReadFile("../../docs/reference/keystone.md")
 	if err != nil {

@@ -3,6 +3,7 @@ package clients_test
 import (
 	"crypto/tls"
 	"encoding/pem"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -13,17 +14,16 @@ import (
 
 	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/middleware"
+	"github.com/doorward/doorward/middleware/middlewaretest"
 )
 
 // travelThroughMiddleware sends clients to gofakes3, whose middleware queries a sidecar's socket.
 func travelThroughMiddleware(t *testing.T, name string, hasTLS bool, only ...string) {
 	t.Parallel()
 	config := middleware.Config{Store: inside.IAM, Socket: serveSocket(t)}
-	handler, err := middleware.New(t.Context(), gofakes3.New(s3mem.New()).Server(), config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	front := httptest.NewUnstartedServer(handler)
+	s3 := &http.Server{Handler: gofakes3.New(s3mem.New()).Server()}
+	listener, url := middlewaretest.Listen(t)
+	front := httptest.NewUnstartedServer(nil) // only for its certificate and its client
 	t.Cleanup(front.Close)
 	where := inside
 	where.name, where.Dir = name, t.TempDir()
@@ -31,6 +31,7 @@ func travelThroughMiddleware(t *testing.T, name string, hasTLS bool, only ...str
 		front.EnableHTTP2 = true
 		front.TLS = &tls.Config{NextProtos: []string{"h2", "http/1.1"}}
 		front.StartTLS()
+		s3.TLSConfig, url = front.TLS.Clone(), "https://"+listener.Addr().String()
 		where.Authority = filepath.Join(where.Dir, "ca.pem")
 		if err := os.WriteFile(where.Authority, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: front.Certificate().Raw}), 0o600); err != nil {
 			t.Fatal(err)
@@ -38,7 +39,8 @@ func travelThroughMiddleware(t *testing.T, name string, hasTLS bool, only ...str
 	} else {
 		front.Start()
 	}
-	where.S3 = front.URL
+	middlewaretest.Serve(t, s3, listener, config)
+	where.S3 = url
 	travel(t, where, server{files: true, turns: true, isBasic: true, lacksPartCopy: true, only: only, client: front.Client()})
 }
 

@@ -310,7 +310,7 @@ func (p deployed) start(t *testing.T, behind http.Handler) string {
 // startBefore is start for a server that runs already.
 func (p deployed) startBefore(t *testing.T, server string) string {
 	t.Helper()
-	return p.startWithSidecar(t, server, frontend.New(frontend.Config{}, insideAuthorizer))
+	return p.startWithSidecar(t, server, frontend.New(frontend.Config{Proxy: &frontend.Nginx}, insideAuthorizer))
 }
 
 // startWithSidecar is startBefore with auth as the sidecar's HTTP interface.

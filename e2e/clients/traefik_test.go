@@ -68,7 +68,7 @@ func startTraefik(t *testing.T, behind http.Handler) string {
 	if !slices.Equal(router.Middlewares, []string{"identity", "doorward", "address"}) || router.Service != "s3" || len(servers) != 1 {
 		t.Fatalf("not what the stand-in plays: %+v", file)
 	}
-	door := httptest.NewServer(frontend.New(frontend.Config{}, insideAuthorizer))
+	door := httptest.NewServer(frontend.New(frontend.Config{Proxy: &frontend.Nginx}, insideAuthorizer))
 	t.Cleanup(door.Close)
 	auth, err := url.Parse(file.HTTP.Middlewares.Doorward.ForwardAuth.Address)
 	if err != nil {

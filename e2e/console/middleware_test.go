@@ -1,9 +1,7 @@
 package console
 
 import (
-	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,23 +12,15 @@ import (
 
 	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/middleware"
+	"github.com/doorward/doorward/middleware/middlewaretest"
 )
 
 func TestTheFileBrowserWorksWithTheMiddleware(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	url := "http://" + listener.Addr().String()
+	listener, url := middlewaretest.Listen(t)
 	s := start(t, "--s3-url", url)
 	s.Gateway = url
-	handler, err := middleware.New(t.Context(), gofakes3.New(s3mem.New()).Server(), middleware.Config{Store: s.Endpoint, Socket: filepath.Join(s.Data, "sidecar.sock")})
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler}}
-	server.Start()
-	t.Cleanup(server.Close)
+	server := &http.Server{Handler: gofakes3.New(s3mem.New()).Server()}
+	middlewaretest.Serve(t, server, listener, middleware.Config{Store: s.Endpoint, Socket: filepath.Join(s.Data, "sidecar.sock")})
 	s.object(t, "PUT", "photos", "", "")
 	s.object(t, "PUT", "photos/first.txt", "", "one")
 	file := filepath.Join(t.TempDir(), "second.txt")

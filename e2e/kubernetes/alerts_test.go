@@ -16,7 +16,7 @@ func TestDownAlertsMatchThePodMonitors(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	alertOfApp := map[string]string{"storage": "DoorwardNodeDown", "storage-s3": "DoorwardSidecarDown", "storage-gateway": "DoorwardGatewayDown"}
+	alertOfApp := map[string]string{"storage": "DoorwardNodeDown", "storage-s3": "DoorwardGatewayDown", "storage-gateway": "DoorwardGatewayDown"}
 	scraped := map[string]string{}
 	for document := range strings.SplitSeq(texts["monitor.yaml"], "\n---") {
 		var monitor struct {

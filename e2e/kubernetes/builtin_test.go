@@ -41,11 +41,12 @@ func renderS3(t *testing.T, s3 string) (_ apps.StatefulSetSpec, notes string) {
 }
 
 func TestChartChangesTheImmutableClaimsOnlyWithTheServer(t *testing.T) {
-	released, _ := renderS3(t, `{}`)
-	for s3, isVersitygw := range map[string]bool{`{server: null}`: true, `{behindGateway: true}`: true, `{server: builtin}`: false} {
+	const versitygw = `{server: versitygw, behindGateway: true}`
+	released, _ := renderS3(t, versitygw)
+	for s3, isVersitygw := range map[string]bool{`{server: null}`: false, versitygw: true, `{server: builtin}`: false} {
 		spec, notes := renderS3(t, s3)
 		if same := reflect.DeepEqual(spec.VolumeClaimTemplates, released.VolumeClaimTemplates); same != isVersitygw {
-			t.Errorf("%s: the claim templates equal the default: %v", s3, same)
+			t.Errorf("%s: the claim templates equal versitygw's: %v", s3, same)
 		}
 		if warns := strings.Contains(notes, "lose acknowledged uploads"); warns != isVersitygw {
 			t.Errorf("%s: the notes warn of lost uploads: %v", s3, warns)
@@ -104,7 +105,7 @@ func TestChartSwitchesAVolumeFromVersitygwToTheBuiltInServer(t *testing.T) {
 		return response.Header.Get("ETag") + response.Header.Get("X-Amz-Meta-Method") + string(text)
 	}
 
-	stop := start(server(`{behindGateway: true}`))
+	stop := start(server(`{server: versitygw, behindGateway: true}`))
 	send("PUT", "/backend", "") // also the name of the built-in server's metadata
 	etag := send("PUT", "/backend/a/b", "content")
 	stop()

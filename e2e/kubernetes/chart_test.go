@@ -116,7 +116,7 @@ func TestChart(t *testing.T) {
 			want: "Deployment doorward-controller, StatefulSet doorward, StatefulSet doorward-s3",
 		},
 		"versitygw behind a gateway": {
-			values: `{s3: {behindGateway: true}, podMonitor: {enabled: true}}`,
+			values: `{s3: {server: versitygw, behindGateway: true}, podMonitor: {enabled: true}}`,
 			want:   "Deployment doorward-controller, PodMonitor doorward, PodMonitor doorward-s3, StatefulSet doorward, StatefulSet doorward-s3",
 		},
 		"the built-in server": {

@@ -15,20 +15,13 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// serveLookups answers the chart's lookups with the StatefulSet and the claim of the named servers. The suite kubernetes has a real cluster.
-func serveLookups(t *testing.T, setOf, claimOf string) string {
+// serveLookups answers the chart's lookups with the claim of the named server. The suite kubernetes has a real cluster.
+func serveLookups(t *testing.T, claimOf string) string {
 	objects := map[string]any{
-		"/api/v1": json.RawMessage(`{"groupVersion":"v1","resources":[{"name":"persistentvolumeclaims","kind":"PersistentVolumeClaim","namespaced":true},
-			{"name":"secrets","kind":"Secret","namespaced":true}]}`),
-		"/apis/apps/v1":                       json.RawMessage(`{"groupVersion":"apps/v1","resources":[{"name":"statefulsets","kind":"StatefulSet","namespaced":true}]}`),
-		"/api/v1/namespaces/doorward/secrets": json.RawMessage(`{"apiVersion":"v1","kind":"SecretList","items":[]}`),
-	}
-	if setOf != "" {
-		spec, _ := renderS3(t, "{server: "+setOf+"}")
-		objects["/apis/apps/v1/namespaces/doorward/statefulsets/doorward-s3"] = map[string]any{"apiVersion": "apps/v1", "kind": "StatefulSet", "spec": spec}
+		"/api/v1": json.RawMessage(`{"groupVersion":"v1","resources":[{"name":"persistentvolumeclaims","kind":"PersistentVolumeClaim","namespaced":true}]}`),
 	}
 	if claimOf != "" {
-		spec, _ := renderS3(t, "{server: "+claimOf+"}")
+		spec, _ := renderS3(t, "{behindGateway: true, server: "+claimOf+"}")
 		claim := spec.VolumeClaimTemplates[0]
 		claim.APIVersion, claim.Kind = "v1", "PersistentVolumeClaim"
 		objects["/api/v1/namespaces/doorward/persistentvolumeclaims/objects-doorward-s3-0"] = claim
@@ -47,34 +40,27 @@ func serveLookups(t *testing.T, setOf, claimOf string) string {
 
 func TestChartChoosesTheS3Server(t *testing.T) {
 	const builtin, versitygw = "builtin", "versitygw"
-	for _, row := range []struct{ set, claim, s3, want string }{
-		{"", "", `{}`, builtin},
-		{"", "", `{server: null, storage: {size: 1Ti}, resources: {limits: {cpu: 1}}, existingRootSecret: a}`, builtin},
-		{"", "", `{replicas: 1, behindGateway: false, settings: {region: us-east-1}}`, builtin},
-		{"", "", `{server: builtin, behindGateway: true}`, builtin},
-		{"", "", `{server: versitygw}`, versitygw},
-		{"", "", `{image: mirror/versitygw}`, versitygw},
-		{"", "", `{sidecar: {resources: {requests: {cpu: 1}}}}`, versitygw},
-		{"", "", `{behindGateway: true}`, versitygw},
-		{"", "", `{settings: {region: eu-west-1}}`, versitygw},
-		{"", "", `{existingSettings: a}`, versitygw},
-		{"", "", `{nodes: ["a:8471"]}`, versitygw},
-		{"", "", `{replicas: 2}`, versitygw},
-		{versitygw, "", `{}`, versitygw},
-		{"", versitygw, `{}`, versitygw},
-		{versitygw, versitygw, `{}`, versitygw},
-		{builtin, "", `{behindGateway: true}`, builtin},
-		{"", builtin, `{settings: {region: eu-west-1}}`, builtin},
-		{builtin, versitygw, `{}`, "needs the label"},
-		{versitygw, builtin, `{}`, "set s3.server=builtin"},
-		{"", builtin, `{server: versitygw}`, "set s3.server=builtin"},
-		{"", versitygw, `{server: builtin}`, "set s3.server=versitygw"},
+	for _, row := range []struct{ claim, s3, want string }{
+		{"", `{}`, builtin},
+		{"", `{server: null, settings: null, sidecar: null}`, builtin},
+		{"", `{behindGateway: true, image: mirror/versitygw, existingSettings: a}`, builtin},
+		{"", `{server: versitygw, behindGateway: true}`, versitygw},
+		{"", `{server: versitygw}`, "save the bucket policies"},
+		{"", `{settings: {region: eu-west-1}}`, "move s3.settings"},
+		{"", `{sidecar: {resources: {requests: {cpu: 1}}}}`, "move s3.settings"},
+		{"", `{replicas: 2}`, "copy the objects of the other pods"},
+		{builtin, `{}`, builtin},
+		{builtin, `{server: versitygw, behindGateway: true}`, "set s3.server=builtin"},
+		{versitygw, `{}`, "set s3.server=versitygw"},
+		{versitygw, `{behindGateway: true}`, "set s3.server=versitygw"},
+		{versitygw, `{server: versitygw, behindGateway: true}`, versitygw},
+		{versitygw, `{server: versitygw, behindGateway: true, replicas: 2}`, "copy the objects of the other pods"},
 	} {
 		c, err := loader.Load(chart)
 		requireNoError(t, err)
 		all, err := util.ToRenderValues(c, values(t, "s3: "+row.s3), common.ReleaseOptions{Name: "doorward", Namespace: "doorward"}, common.DefaultCapabilities)
 		requireNoError(t, err)
-		texts, err := engine.New(&rest.Config{Host: serveLookups(t, row.set, row.claim)}).RenderWithContext(t.Context(), c, all)
+		texts, err := engine.New(&rest.Config{Host: serveLookups(t, row.claim)}).RenderWithContext(t.Context(), c, all)
 		if row.want != builtin && row.want != versitygw {
 			if !strings.Contains(fmt.Sprint(err), row.want) {
 				t.Errorf("%+v: got %v", row, err)

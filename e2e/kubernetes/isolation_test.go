@@ -6,20 +6,21 @@ import (
 	"testing"
 )
 
-func TestChartWarnsUnlessVersitygwIsBehindTheGateway(t *testing.T) {
-	for text, warns := range map[string]bool{`{}`: true, `{s3: {behindGateway: true}}`: false, `{s3: {server: builtin}}`: false, `{s3: {enabled: false}}`: false} {
-		texts, err := Render(chart, "doorward", "doorward", values(t, text))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := strings.Contains(texts["NOTES.txt"], "does not isolate"); got != warns {
-			t.Errorf("%s: the notes warn: %v", text, got)
+func TestChartNamesAccountsInMetricsOnlyForNamedReaders(t *testing.T) {
+	const readers = `metrics: [{podSelector: {matchLabels: {app: prometheus}}}]`
+	for policy, want := range map[string]bool{``: false, `enabled: true`: false, readers: false, `enabled: true, ` + readers: true} {
+		texts, err := Render(chart, "doorward", "doorward", values(t, `{networkPolicy: {`+policy+`}, gateway: {enabled: true, backend: "http://a", backendSecret: a}}`))
+		requireNoError(t, err)
+		for _, name := range []string{"s3/server.yaml", "gateway/gateway.yaml"} {
+			if got := strings.Contains(texts[name], "DOORWARD_ACCOUNT_METRICS"); got != want {
+				t.Errorf("networkPolicy {%s}: %s enables them: %v", policy, name, got)
+			}
 		}
 	}
 }
 
 func TestChartLetsOnlyTheGatewayReachVersitygw(t *testing.T) {
-	texts, err := Render(chart, "doorward", "doorward", values(t, `{s3: {behindGateway: true}}`))
+	texts, err := Render(chart, "doorward", "doorward", values(t, `{s3: {server: versitygw, behindGateway: true}}`))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,10 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"helm.sh/helm/v4/pkg/chart/common"
-	"helm.sh/helm/v4/pkg/chart/common/util"
-	"helm.sh/helm/v4/pkg/chart/v2/loader"
-	"helm.sh/helm/v4/pkg/engine"
 	core "k8s.io/api/core/v1"
 )
 
@@ -68,20 +64,5 @@ func TestEachVolumeOfTheStoreHasAJobAndBackupsAreKept(t *testing.T) {
 	}
 	if got := strings.Join(claims, " "); got != "0 0 doorward-backups 1 2 3 4" {
 		t.Errorf("the jobs mount the claims %s", got)
-	}
-}
-
-func TestASecondS3PodIsRejectedOnlyInANewInstallation(t *testing.T) {
-	c, err := loader.Load(chart)
-	requireNoError(t, err)
-	for _, isInstall := range []bool{true, false} {
-		options := common.ReleaseOptions{Name: "doorward", Namespace: "doorward", IsInstall: isInstall, IsUpgrade: !isInstall}
-		all, err := util.ToRenderValues(c, values(t, `s3: {server: builtin, replicas: 2}`), options, common.DefaultCapabilities)
-		requireNoError(t, err)
-		texts, err := engine.Render(c, all)
-		isKept := strings.Contains(texts["doorward/templates/s3/server.yaml"], "replicas: 2") && strings.Contains(texts["doorward/templates/NOTES.txt"], "its own objects")
-		if isInstall && (err == nil || !strings.Contains(err.Error(), "s3.replicas=1")) || !isInstall && !isKept {
-			t.Errorf("an installation: %v; the error: %v", isInstall, err)
-		}
 	}
 }

@@ -1,20 +1,10 @@
 package routers
 
 import (
-	"context"
-	"fmt"
 	"maps"
 	"net/http"
 	"strings"
 	"testing"
-
-	"github.com/go-chi/chi/v5"
-	chimiddleware "github.com/go-chi/chi/v5/middleware"
-	"github.com/gorilla/mux"
-	"github.com/julienschmidt/httprouter"
-	"goji.io"
-	"goji.io/pat"
-	"goji.io/pattern"
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/middleware"
@@ -32,7 +22,7 @@ type attempt struct {
 	stores, deletes string
 }
 
-func TestEachWayOfAttachingExecutesOnlyAllowedRequests(t *testing.T) {
+func TestEachRouterExecutesOnlyAllowedRequests(t *testing.T) {
 	config, ann := startStore(t)
 	attempts := []attempt{
 		{name: "an anonymous deletion", line: "DELETE /private/a", status: 403},
@@ -50,29 +40,15 @@ func TestEachWayOfAttachingExecutesOnlyAllowedRequests(t *testing.T) {
 		{name: "a download whose key names another bucket", as: ann, line: "GET open./private/a", status: 404},
 		{name: "an upload whose key names another bucket", as: ann, line: "PUT open./private/a", status: 200, stores: "open/private/a"},
 	}
-	for outer, mount := range mounts {
-		for inner, newRouter := range s3Routers {
-			t.Run(inner+" in "+outer, func(t *testing.T) {
-				attach := func(t *testing.T, f *files) http.Handler { return mount(wrap(t, newRouter(f.routes()), config)) }
-				for _, a := range attempts {
-					t.Run(a.name, func(t *testing.T) { a.run(t, attach) })
-				}
-				if outer != noRouter {
-					attempt{line: "GET /healthz", status: 204}.run(t, attach)
-				}
-			})
+	for name, newRouter := range s3Routers {
+		for _, a := range attempts {
+			t.Run(name+"/"+a.name, func(t *testing.T) { a.run(t, newRouter, config) })
 		}
 	}
 }
 
-func wrap(t *testing.T, s3 http.Handler, config middleware.Config) http.Handler {
-	handler, err := middleware.New(t.Context(), s3, config)
-	must(t, err)
-	return handler
-}
-
 // run uses a new middleware, because cached results would spare it its own requests.
-func (a attempt) run(t *testing.T, attach func(*testing.T, *files) http.Handler) {
+func (a attempt) run(t *testing.T, newRouter func(routes) http.Handler, config middleware.Config) {
 	f := &files{dir: t.TempDir()}
 	want := map[string]string{"private/a": secret, "open/a": "the open content"}
 	for name, content := range want {
@@ -82,7 +58,7 @@ func (a attempt) run(t *testing.T, attach func(*testing.T, *files) http.Handler)
 	if strings.HasPrefix(a.line, "PUT") {
 		body = uploaded
 	}
-	status, response := send(t, attach(t, f), a.as, a.line, body)
+	status, response := send(t, newRouter(f.routes()), config, a.as, a.line, body)
 	if status != a.status || !strings.Contains(response, a.returns) || strings.Contains(response, secret) {
 		t.Errorf("%s returns %q, want %d %q", a.line, response, a.status, a.returns)
 	}
@@ -97,39 +73,5 @@ func (a attempt) run(t *testing.T, attach func(*testing.T, *files) http.Handler)
 	}
 	if got := f.readAll(t); !maps.Equal(got, want) || f.writes.Load() != writes {
 		t.Errorf("%s leaves %q after %d writes, want %q after %d", a.line, got, f.writes.Load(), want, writes)
-	}
-}
-
-// contextKey has the same name as the keys of chi and gorilla/mux.
-type contextKey struct{}
-
-// The variables of an outer route come from the client's path, which lacks the bucket of a virtual-hosted-style request.
-func TestTheHandlerGetsAllContextValuesExceptTheOuterRoute(t *testing.T) {
-	config, ann := startStore(t)
-	handler := wrap(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		ctx := r.Context()
-		ofGoji, _ := ctx.Value(pattern.Variable("name")).(string)
-		variables := r.PathValue("name") + chi.URLParam(r, "name") + mux.Vars(r)["name"] + httprouter.ParamsFromContext(ctx).ByName("name") + ofGoji
-		fmt.Fprintf(w, "variables=%q own=%v id=%t server=%t nil=%v",
-			variables, ctx.Value(contextKey{}), chimiddleware.GetReqID(ctx) != "", ctx.Value(http.ServerContextKey) != nil, ctx.Value(nil))
-	}), config)
-	s3 := chimiddleware.RequestID(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		handler.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), contextKey{}, "kept")))
-	}))
-	standard := http.NewServeMux()
-	standard.Handle("/{name}", s3)
-	ofChi := chi.NewRouter()
-	ofChi.Handle("/{name}", s3)
-	ofGorilla := mux.NewRouter()
-	ofGorilla.Handle("/{name}", s3)
-	ofGoji := goji.NewMux()
-	ofGoji.Handle(pat.New("/:name"), s3)
-	ofHTTPRouter := httprouter.New()
-	ofHTTPRouter.Handler("GET", "/:name", s3)
-	for _, site := range []http.Handler{standard, ofChi, ofGorilla, ofGoji, ofHTTPRouter} {
-		const want = `variables="" own=kept id=true server=true nil=<nil>`
-		if _, response := send(t, site, ann, "GET open./private", ""); !strings.Contains(response, want) {
-			t.Errorf("%T: %q, want %s", site, response, want)
-		}
 	}
 }

@@ -1,2 +1,2 @@
-// Package routers tests the middleware between the HTTP routers that Go programs use.
+// Package routers tests the middleware in front of the HTTP routers that Go programs use.
 package routers

@@ -50,8 +50,7 @@ var s3Routers = map[string]func(routes) http.Handler{
 		})
 		return router
 	},
-	"goji":        func(all routes) http.Handler { return all.registerAtGoji(goji.NewMux()) },
-	"goji SubMux": func(all routes) http.Handler { return all.registerAtGoji(goji.SubMux()) },
+	"goji": func(all routes) http.Handler { return all.registerAtGoji(goji.NewMux()) },
 }
 
 func (all routes) registerAtGoji(router *goji.Mux) http.Handler {
@@ -72,48 +71,3 @@ func (all routes) register(add func(method, path string, h http.Handler), bucket
 		}
 	}
 }
-
-const noRouter = "no router"
-
-// mounts attach the middleware beside /healthz.
-var mounts = map[string]func(http.Handler) http.Handler{
-	noRouter: func(s3 http.Handler) http.Handler { return s3 },
-	"ServeMux": func(s3 http.Handler) http.Handler {
-		site := http.NewServeMux()
-		site.HandleFunc("GET /healthz", serveHealth)
-		site.Handle("/", s3)
-		return site
-	},
-	"chi 5 Mount": func(s3 http.Handler) http.Handler {
-		site := chi.NewRouter()
-		site.Get("/healthz", serveHealth)
-		site.Mount("/", s3)
-		return site
-	},
-	"chi 5 Handle": func(s3 http.Handler) http.Handler {
-		site := chi.NewRouter()
-		site.Get("/healthz", serveHealth)
-		site.Handle("/*", s3)
-		return site
-	},
-	"chi 4 Mount": func(s3 http.Handler) http.Handler {
-		site := chi4.NewRouter()
-		site.Get("/healthz", serveHealth)
-		site.Mount("/", s3)
-		return site
-	},
-	"gorilla": func(s3 http.Handler) http.Handler {
-		site := mux.NewRouter()
-		site.HandleFunc("/healthz", serveHealth)
-		site.PathPrefix("/").Handler(s3)
-		return site
-	},
-	"goji": func(s3 http.Handler) http.Handler {
-		site := goji.NewMux()
-		site.HandleFunc(pat.Get("/healthz"), serveHealth)
-		site.Handle(pat.New("/*"), s3)
-		return site
-	},
-}
-
-func serveHealth(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }

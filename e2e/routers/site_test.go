@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"net/http"
-	"net/http/httptest"
 	"net/http/httputil"
 	"os"
 	"path/filepath"
@@ -19,6 +18,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/middleware"
+	"github.com/doorward/doorward/middleware/middlewaretest"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/store/storetest"
 )
@@ -50,19 +50,19 @@ func startStore(t *testing.T) (middleware.Config, sigv4.Credentials) {
 }
 
 // send serves one request from a web page, and returns the status and the whole response.
-func send(t *testing.T, site http.Handler, as sigv4.Credentials, line, body string) (int, string) {
-	server := httptest.NewServer(site)
-	defer server.Close()
+func send(t *testing.T, router http.Handler, config middleware.Config, as sigv4.Credentials, line, body string) (int, string) {
+	listener, url := middlewaretest.Listen(t)
+	middlewaretest.Serve(t, &http.Server{Handler: router}, listener, config)
 	method, target, _ := strings.Cut(line, " ")
 	bucketHost, path, _ := strings.Cut(target, "/")
-	r, err := http.NewRequest(method, server.URL+"/"+path, strings.NewReader(body))
+	r, err := http.NewRequest(method, url+"/"+path, strings.NewReader(body))
 	must(t, err)
 	r.Host = bucketHost + "s3.example.org"
 	r.Header.Set("Origin", "https://app.example.org")
 	if as.AccessKeyID != "" {
 		must(t, sigv4.Sign(r, as, "us-east-1", sigv4.S3, sigv4.HexBody([]byte(body)), iam.At(time.Now())))
 	}
-	response, err := server.Client().Transport.RoundTrip(r)
+	response, err := new(http.Transport).RoundTrip(r)
 	must(t, err)
 	defer response.Body.Close()
 	text, err := httputil.DumpResponse(response, true)

@@ -28,7 +28,7 @@ func TestEachPartWorksBesideThePreviousRelease(t *testing.T) {
 			stopFiles := s.startFileServer(releases.FileServer(t), address)
 			services := map[string]*service{
 				"node":    s.startNode(),
-				"sidecar": s.startFollower("sidecar", "--socket", s.path("socket"), "--versitygw-socket", ""),
+				"sidecar": s.startFollower("sidecar", "--socket", s.path("socket")),
 				"gateway": s.startService(health, nil, "gateway", "--sidecar-socket", s.path("socket"), "--state", s.path("gateway"), "--http", health,
 					"--listen", s.s3, "--store", "http://"+s.api, "--backend", "http://"+address, "--backend-key-file", s.path("backend.key")),
 			}

@@ -32,7 +32,7 @@ var scenarios = map[string]scenario{
 	},
 	"sidecar": func(s *site) (stopped, node *service) {
 		node = s.startNode()
-		stopped = s.startFollower("sidecar", "--socket", s.path("socket"), "--versitygw-socket", s.path("versitygw"))
+		stopped = s.startFollower("sidecar", "--socket", s.path("socket"))
 		health := s.reserveAddress()
 		s.startService(health, nil, append([]string{"gateway", "--sidecar-socket", s.path("socket"), "--state", s.path("gateway"), "--http", health}, s.startBackend()...)...)
 		return stopped, node

@@ -105,7 +105,7 @@ func TestAnUploadFinishesLongAfterAReloadHasBegun(t *testing.T) {
 	for name, start := range map[string]func(*site) *service{
 		"embedded": func(s *site) *service { return s.startFollower("gateway", s.startBackend()...) },
 		"separate": func(s *site) *service {
-			s.startFollower("sidecar", "--socket", s.path("socket"), "--versitygw-socket", s.path("versitygw"))
+			s.startFollower("sidecar", "--socket", s.path("socket"))
 			return s.startSeparateGateway()
 		},
 	} {

@@ -1,17 +1,15 @@
 // Package stage sets up what the story and the client tests play on: a Doorward
 // in dev mode ([Start]), or a store of three nodes with a sidecar ([StartFleet]), and a
-// stock versitygw that asks on every request. All are real binaries on loopback with
+// gateway that queries the sidecar, in front of a stock versitygw. All are real binaries on loopback with
 // their data in one folder.
 package stage
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"path/filepath"
 
 	"github.com/doorward/doorward/bench/process"
@@ -25,7 +23,7 @@ type Config struct {
 	Dir      string // an empty folder for data, sockets and logs
 }
 
-// Stage is the running pair.
+// Stage is a running Doorward with an S3 service.
 type Stage struct {
 	Endpoint  string // IAM, STS and /v1, e.g. http://127.0.0.1:41234
 	S3        string // the gateway
@@ -37,12 +35,12 @@ type Stage struct {
 	config   Config
 	api      string // host:port of the API
 	http     string // of the sidecar's HTTP doors, which nobody uses here
-	socket   string // of the sidecar, for versitygw
+	socket   string // of the sidecar
 	doorward *process.Process
-	server   *process.Process
+	service  s3Service
 }
 
-// Start brings up both programs and waits until they answer. On error nothing is
+// Start brings up all programs and waits until they answer. On error nothing is
 // left running.
 func Start(ctx context.Context, config Config) (*Stage, error) {
 	s := &Stage{config: config, Dir: config.Dir, Decisions: filepath.Join(config.Dir, "decisions.jsonl")}
@@ -61,15 +59,13 @@ func (s *Stage) start(ctx context.Context) (err error) {
 	if err := s.startDoorward(ctx); err != nil {
 		return fmt.Errorf("start doorward dev: %w", err)
 	}
-	if s.server, s.S3, err = startGateway(ctx, s.config, s.socket); err != nil {
-		return fmt.Errorf("start versitygw: %w", err)
-	}
-	return nil
+	s.S3, err = s.service.start(ctx, s.config, s.socket, s.Endpoint)
+	return err
 }
 
-// Close stops both programs; the gateway first, because it asks Doorward.
+// Close stops all programs; the gateway first, because it asks Doorward.
 func (s *Stage) Close() error {
-	return errors.Join(s.server.Stop(), s.doorward.Stop())
+	return errors.Join(s.service.stop(), s.doorward.Stop())
 }
 
 // Kill ends Doorward as a crash would and leaves the gateway running.
@@ -84,36 +80,11 @@ func (s *Stage) startDoorward(ctx context.Context) error {
 		return err
 	}
 	s.doorward = dev.Process
-	s.Endpoint, s.socket = dev.Endpoint, dev.Socket
+	s.Endpoint, s.socket = dev.Endpoint, dev.Frames
 	if dev.SecretAccessKey != "" {
 		s.AccessKey, s.SecretKey = dev.AccessKeyID, dev.SecretAccessKey
 	}
 	return nil
-}
-
-// startGateway runs versitygw with an encryption key of its own that nobody uses, object
-// data and metadata in plain folders, and Doorward's socket as its only authority. It
-// returns its URL.
-func startGateway(ctx context.Context, config Config, socket string) (*process.Process, string, error) {
-	data, meta := filepath.Join(config.Dir, "objects"), filepath.Join(config.Dir, "metadata")
-	for _, dir := range []string{data, meta} {
-		if err := os.MkdirAll(dir, 0o700); err != nil {
-			return nil, "", err
-		}
-	}
-	address, err := freeport.Address()
-	if err != nil {
-		return nil, "", err
-	}
-	env := []string{"ROOT_ACCESS_KEY=gateway" + rand.Text()[:8], "ROOT_SECRET_KEY=" + rand.Text()}
-	server, err := process.Start(ctx, filepath.Join(config.Dir, "versitygw.log"), env, config.Gateway,
-		"--quiet", "--health", "/healthz", "--port", address, "--iam-standalone-endpoint", socket,
-		"posix", "--sidecar", meta, data)
-	if err != nil {
-		return nil, "", err
-	}
-	url := "http://" + address
-	return server, url, server.Until(ctx, func() error { return answers(ctx, url+"/healthz") })
 }
 
 func answers(ctx context.Context, url string) error {

@@ -8,7 +8,7 @@ import (
 	"github.com/doorward/doorward/e2e/stage"
 )
 
-// TestTheStoryEndsAsTold plays it against a Doorward in dev mode and a stock versitygw.
+// TestTheStoryEndsAsTold plays it against a Doorward in dev mode and a gateway in front of a stock versitygw.
 func TestTheStoryEndsAsTold(t *testing.T) {
 	t.Parallel()
 	bin, err := filepath.Abs("../../bin")

@@ -11,6 +11,7 @@ import (
 	"io"
 	"io/fs"
 	"log"
+	"net"
 	"net/http"
 	"os"
 	"path"
@@ -28,12 +29,12 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	ctx, s3 := context.Background(), server{root}
-	handler, err := middleware.New(ctx, s3, middleware.Config{Store: os.Args[3], Socket: os.Args[4]})
+	listener, err := net.Listen("tcp", os.Args[2])
 	if err != nil {
 		log.Fatal(err)
 	}
-	log.Fatal(http.ListenAndServe(os.Args[2], handler))
+	s3 := &http.Server{Handler: server{root}}
+	log.Fatal(middleware.Serve(context.Background(), s3, listener, middleware.Config{Store: os.Args[3], Socket: os.Args[4]}))
 }
 
 type server struct{ root *os.Root }

@@ -1,5 +1,5 @@
 """server.py SOCKET PORT: an S3 server that asks the sidecar about each request. Where it would
-serve one, it prints the caller, the bucket and the key. It needs clients/python/doorward.py on its path."""
+serve one, it prints the caller, the bucket, the key, and the approved POSIX IDs, if any. It needs clients/python/doorward.py on its path."""
 import sys
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
@@ -17,7 +17,8 @@ class S3(BaseHTTPRequestHandler):
             return self.say(503, "ServiceUnavailable")
         if not answer.allowed:
             return self.say(answer.status, answer.code)
-        self.say(200, "%s %s %s" % (answer.principal, answer.bucket, answer.key))  # serve the request
+        ids = " uid=%d gid=%d" % answer.posix if answer.posix_approved else ""
+        self.say(200, "%s %s %s%s" % (answer.principal, answer.bucket, answer.key, ids))  # serve the request
 
     do_HEAD = do_PUT = do_POST = do_DELETE = do_GET
 

@@ -29,15 +29,6 @@ const (
 // StoresNoTags reports whether objects at this server are known to have no tags.
 func (p Product) StoresNoTags() bool { return p == Garage || p == CloudflareR2 || p == GoogleCloud }
 
-// coreOperations are routed by every S3 server.
-var coreOperations = []s3.Operation{
-	s3.OpListBuckets, s3.OpCreateBucket, s3.OpHeadBucket, s3.OpDeleteBucket, s3.OpGetBucketLocation, s3.OpCORSPreflight,
-	s3.OpListObjects, s3.OpListObjectsV2,
-	s3.OpGetObject, s3.OpHeadObject, s3.OpPutObject, s3.OpPostObject, s3.OpCopyObject, s3.OpDeleteObject, s3.OpDeleteObjects,
-	s3.OpCreateMultipartUpload, s3.OpUploadPart, s3.OpUploadPartCopy, s3.OpCompleteMultipartUpload, s3.OpAbortMultipartUpload,
-	s3.OpListMultipartUploads, s3.OpListParts,
-}
-
 // The operations that create an object with its metadata, those that store their body as an object, and those that continue a
 // multipart upload.
 var (
@@ -48,23 +39,20 @@ var (
 
 // The operations that servers support together.
 var (
-	aclOperations          = routes(s3.OpGetBucketAcl, s3.OpPutBucketAcl, s3.OpGetObjectAcl, s3.OpPutObjectAcl)
-	corsOperations         = routes(s3.OpGetBucketCors, s3.OpPutBucketCors, s3.OpDeleteBucketCors)
-	encryptionOperations   = routes(s3.OpGetBucketEncryption, s3.OpPutBucketEncryption, s3.OpDeleteBucketEncryption)
-	lifecycleOperations    = routes(s3.OpGetBucketLifecycleConfiguration, s3.OpPutBucketLifecycleConfiguration, s3.OpDeleteBucketLifecycle)
-	loggingOperations      = routes(s3.OpGetBucketLogging, s3.OpPutBucketLogging)
-	notificationOperations = routes(s3.OpGetBucketNotificationConfiguration, s3.OpPutBucketNotificationConfiguration)
+	aclOperations          = routes(s3.Groups["acl"]...)
+	corsOperations         = routes(s3.Groups["cors"]...)
+	encryptionOperations   = routes(s3.Groups["bucket-encryption"]...)
+	lifecycleOperations    = routes(s3.Groups["lifecycle"]...)
+	loggingOperations      = routes(s3.Groups["logging"]...)
+	notificationOperations = routes(s3.Groups["notification"]...)
 	ownershipOperations    = routes(s3.OpGetBucketOwnershipControls, s3.OpPutBucketOwnershipControls, s3.OpDeleteBucketOwnershipControls)
 	policyOperations       = routes(s3.OpGetBucketPolicy, s3.OpPutBucketPolicy, s3.OpDeleteBucketPolicy)
 	publicAccessOperations = routes(s3.OpGetPublicAccessBlock, s3.OpPutPublicAccessBlock, s3.OpDeletePublicAccessBlock)
-	replicationOperations  = routes(s3.OpGetBucketReplication, s3.OpPutBucketReplication, s3.OpDeleteBucketReplication)
-	versioningOperations   = routes(s3.OpGetBucketVersioning, s3.OpPutBucketVersioning, s3.OpListObjectVersions)
-	websiteOperations      = routes(s3.OpGetBucketWebsite, s3.OpPutBucketWebsite, s3.OpDeleteBucketWebsite)
-
-	tagOperations = routes(s3.OpGetBucketTagging, s3.OpPutBucketTagging, s3.OpDeleteBucketTagging,
-		s3.OpGetObjectTagging, s3.OpPutObjectTagging, s3.OpDeleteObjectTagging)
-	lockOperations = routes(s3.OpGetObjectLockConfiguration, s3.OpPutObjectLockConfiguration,
-		s3.OpGetObjectRetention, s3.OpPutObjectRetention, s3.OpGetObjectLegalHold, s3.OpPutObjectLegalHold)
+	replicationOperations  = routes(s3.Groups["replication"]...)
+	versioningOperations   = routes(s3.Groups["versioning"]...)
+	websiteOperations      = routes(s3.Groups["website"]...)
+	tagOperations          = routes(s3.Groups["tags"]...)
+	lockOperations         = routes(s3.Groups["object-lock"]...)
 )
 
 // Each feature at all operations at which S3 has it.
@@ -85,30 +73,27 @@ var (
 	allUnmodified    = honors(UnmodifiedSince, allPreconditions.operations...)
 )
 
-// groups are the names that settings accept beside those of operations.
-var groups = map[string][]support{
-	"acl":                 {aclOperations},
-	"append":              {allAppends},
-	"bucket-encryption":   {encryptionOperations},
-	"create-bucket-tags":  {allBucketTags},
-	"cors":                {corsOperations},
-	"event-hold":          {allEventHolds},
-	"if-unmodified-since": {allUnmodified},
-	"lifecycle":           {lifecycleOperations},
-	"lifecycle-limits":    {allRuleLimits},
-	"lifecycle-tags":      {allRuleTags},
-	"logging":             {loggingOperations},
-	"mfa-delete":          {allMFADelete},
-	"notification":        {notificationOperations},
-	"object-lock":         {lockOperations, allLocks},
-	"replication":         {replicationOperations},
-	"sse-c":               {allSSEC},
-	"sse-kms":             {allSSEKMS},
-	"sse-s3":              {allSSES3},
-	"tags":                {tagOperations, allTags},
-	"versioning":          {versioningOperations},
-	"website":             {websiteOperations},
-}
+// groups are the names that settings accept beside those of operations: the groups of operations, and those of features.
+var groups = func() map[string][]support {
+	all := map[string][]support{
+		"append":              {allAppends},
+		"create-bucket-tags":  {allBucketTags},
+		"event-hold":          {allEventHolds},
+		"if-unmodified-since": {allUnmodified},
+		"lifecycle-limits":    {allRuleLimits},
+		"lifecycle-tags":      {allRuleTags},
+		"mfa-delete":          {allMFADelete},
+		"object-lock":         {allLocks},
+		"sse-c":               {allSSEC},
+		"sse-kms":             {allSSEKMS},
+		"sse-s3":              {allSSES3},
+		"tags":                {allTags},
+	}
+	for name, operations := range s3.Groups {
+		all[name] = append([]support{routes(operations...)}, all[name]...)
+	}
+	return all
+}()
 
 var everything = []support{
 	routes(allOperations()...),

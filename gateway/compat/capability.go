@@ -64,7 +64,7 @@ func (c *Set) add(release int, supports ...support) {
 
 // core is the set that every backend supports.
 var core = func() (c Set) {
-	c.add(0, routes(coreOperations...))
+	c.add(0, routes(s3.CoreOperations...))
 	return c
 }()
 

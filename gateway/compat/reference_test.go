@@ -24,7 +24,7 @@ func detectedAs(p Product) Product {
 // TestBackendReference prints the table of backends into the manual.
 func TestBackendReference(t *testing.T) {
 	var page strings.Builder
-	page.WriteString("Every S3 server gets the core operations: " + operationNames(coreOperations) + ".\n\n| group | operations | headers that are honored |\n|---|---|---|\n")
+	page.WriteString("Every S3 server gets the core operations: " + operationNames(s3.CoreOperations) + ".\n\n| group | operations | headers that are honored |\n|---|---|---|\n")
 	var groupNames []string
 	for name := range groups {
 		groupNames = append(groupNames, name)

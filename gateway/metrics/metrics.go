@@ -21,8 +21,8 @@ type Metrics struct {
 	all                    []prometheus.Collector
 }
 
-// New returns a Metrics with all counters at zero.
-func New() *Metrics {
+// New returns a Metrics with all counters at zero. The metrics with the names of accounts and buckets need namesAccounts.
+func New(namesAccounts bool) *Metrics {
 	requests := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "doorward_gateway_requests_total", Help: "Requests from S3 clients, by HTTP status class.",
 	}, []string{"status"})
@@ -45,8 +45,11 @@ func New() *Metrics {
 		Name: "doorward_gateway_rejected_requests_total", Help: "Requests with status 5xx that are not failures, by reason: throttled by a limit, or unsupported (501).",
 	}, []string{"reason"})
 	m.throttled, m.unsupported = rejected.WithLabelValues("throttled"), rejected.WithLabelValues("unsupported")
-	m.payers = newPayers()
-	m.all = []prometheus.Collector{requests, rejected, m.took, m.received, m.sent, m.broken, m.payers.requests, m.payers.received, m.payers.sent}
+	m.all = []prometheus.Collector{requests, rejected, m.took, m.received, m.sent, m.broken}
+	if namesAccounts {
+		m.payers = newPayers()
+		m.all = append(m.all, m.payers.requests, m.payers.received, m.payers.sent)
+	}
 	return m
 }
 
@@ -56,7 +59,9 @@ func (m *Metrics) Observe(r *gateway.Record) {
 	m.took.Observe(r.Took.Seconds())
 	m.received.Add(float64(r.Received))
 	m.sent.Add(float64(r.Sent))
-	m.payers.observe(r)
+	if m.payers != nil {
+		m.payers.observe(r)
+	}
 	switch {
 	case r.Status == http.StatusNotImplemented:
 		m.unsupported.Inc()

@@ -15,7 +15,7 @@ import (
 
 func TestOnlyThrottledAndUnsupportedRequestsCountAsRejected(t *testing.T) {
 	t.Parallel()
-	m := New()
+	m := New(false)
 	for _, r := range []gateway.Record{
 		{Status: 503, Code: sigv4.SlowDown, Refused: true},
 		{Status: 503, Code: iam.ServiceUnavailable, Refused: true}, // the sidecar is stale

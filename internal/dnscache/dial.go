@@ -5,14 +5,13 @@ import (
 	"context"
 	"net"
 	"slices"
-	"strings"
 	"time"
 )
 
 // attemptDelay is the head start of each address over the next one (RFC 8305, section 5).
 const attemptDelay = 250 * time.Millisecond
 
-// Dialer is a [net.Dialer] that uses the cache.
+// Dialer is a [net.Dialer] that uses the cache. Use it only for TLS, which detects that an old address now belongs to another host.
 type Dialer struct {
 	Net      net.Dialer
 	Security Security
@@ -21,7 +20,7 @@ type Dialer struct {
 // DialContext connects to an address.
 func (d *Dialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	h, port := findHost(address)
-	if h == nil || network != "tcp" || d.Security == Plain && isSingleLabel(h.name) {
+	if h == nil || network != "tcp" {
 		return d.Net.DialContext(ctx, network, address)
 	}
 	if d.Net.Timeout > 0 {
@@ -35,10 +34,6 @@ func (d *Dialer) DialContext(ctx context.Context, network, address string) (net.
 	}
 	return d.dialFastest(ctx, interleaveFamilies(addresses), port)
 }
-
-// isSingleLabel reports a name without a dot, such as that of a container. Docker can return SERVFAIL for a stopped container, and
-// assigns its address to the next one.
-func isSingleLabel(name string) bool { return !strings.Contains(strings.TrimSuffix(name, "."), ".") }
 
 // interleaveFamilies alternates IPv6 and IPv4, because a whole version can be unreachable (RFC 8305, section 4).
 func interleaveFamilies(addresses []net.IPAddr) (all []net.IPAddr) {

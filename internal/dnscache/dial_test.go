@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -36,20 +35,6 @@ func listAttempts(t *testing.T, name string, security Security, cached string) (
 		attempts = append(attempts, <-tried)
 	}
 	return attempts
-}
-
-func TestPlainHTTPNeverUsesTheOldAddressOfAContainer(t *testing.T) {
-	for name, want := range map[string][3]bool{ // by Security
-		"doorward-objects":  {false, true, true},
-		"doorward-objects.": {false, true, true},
-		"objects.test":      {true, true, true},
-	} {
-		for security, isCached := range want {
-			if got := listAttempts(t, name, Security(security), "127.0.0.2"); slices.Contains(got, "127.0.0.2") != isCached {
-				t.Errorf("%s with security %d: tried %v", name, security, got)
-			}
-		}
-	}
 }
 
 func TestTheSecondAddressIsOfTheOtherIPVersion(t *testing.T) {

@@ -14,7 +14,7 @@ const (
 	lookupTimeout = time.Second
 	// retryInterval is the pause between two lookups during an outage.
 	retryInterval = time.Second
-	// maxOutage is how long unauthenticated servers are reached without DNS, and how long lookups are retried without a caller.
+	// maxOutage is how long lookups are retried without a caller.
 	maxOutage = time.Hour
 )
 
@@ -22,10 +22,8 @@ const (
 type Security int
 
 const (
-	// Plain uses the last addresses during the first hour of timeouts and server failures, and never for a name without a dot.
-	Plain Security = iota
-	// TLS uses them without that limit.
-	TLS
+	// TLS uses the last addresses after timeouts and server failures.
+	TLS Security = iota
 	// MutualTLS also uses them if the name no longer exists, so that the members of a store can still elect a leader.
 	MutualTLS
 )
@@ -88,15 +86,10 @@ func (h *host) lookUp(ctx context.Context, security Security) ([]net.IPAddr, err
 func (h *host) listUsable(security Security) ([]net.IPAddr, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.addresses == nil || h.isWithdrawn && security != MutualTLS || h.isOutdatedLocked() && security == Plain {
+	if h.addresses == nil || h.isWithdrawn && security != MutualTLS {
 		return nil, h.err
 	}
 	return h.addresses, nil
-}
-
-// isOutdatedLocked counts from the first failure, because pooled connections can work for days without a lookup.
-func (h *host) isOutdatedLocked() bool {
-	return !h.failingSince.IsZero() && time.Since(h.failingSince) >= maxOutage
 }
 
 func (h *host) startQuery() *query {
@@ -134,7 +127,7 @@ func (h *host) refresh() (needsRetry bool) {
 	case h.failingSince.IsZero():
 		h.failingSince = time.Now()
 	}
-	if isOutage(err) && h.addresses != nil && !h.isOutdatedLocked() {
+	if isOutage(err) && h.addresses != nil && time.Since(h.failingSince) < maxOutage {
 		return true
 	}
 	h.query = nil

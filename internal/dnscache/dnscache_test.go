@@ -43,21 +43,21 @@ func TestWhenTheLastAddressIsUsed(t *testing.T) {
 	long := func(r response) phase { return phase{response: r, lasts: 61 * time.Minute} }
 	for name, row := range map[string]struct {
 		phases []phase
-		want   [3]string // by Security
+		want   [2]string // by Security
 	}{
-		"a name moves":                      {[]phase{briefly(old), {moved, 0, true}}, [3]string{moved.ip, moved.ip, moved.ip}},
-		"a slow server moves it":            {[]phase{briefly(old), briefly(slowly(moved))}, [3]string{moved.ip, moved.ip, moved.ip}},
-		"SERVFAIL":                          {[]phase{briefly(old), briefly(servfail)}, [3]string{old.ip, old.ip, old.ip}},
-		"the first timeout":                 {[]phase{long(old), {silence, 0, true}}, [3]string{old.ip, old.ip, old.ip}},
-		"an hour of SERVFAIL":               {[]phase{briefly(old), long(servfail)}, [3]string{"", old.ip, old.ip}},
-		"an hour of timeouts":               {[]phase{briefly(old), long(silence)}, [3]string{"", old.ip, old.ip}},
-		"a second outage after an idle day": {[]phase{briefly(old), briefly(servfail), {moved, 24 * time.Hour, true}, briefly(servfail)}, [3]string{moved.ip, moved.ip, moved.ip}},
-		"a deleted name":                    {[]phase{briefly(old), briefly(nxdomain)}, [3]string{"", "", old.ip}},
-		"a slow server deletes it":          {[]phase{briefly(old), briefly(slowly(nxdomain))}, [3]string{"", "", old.ip}},
-		"an outage after its deletion":      {[]phase{briefly(old), briefly(nxdomain), briefly(servfail)}, [3]string{"", "", old.ip}},
-		"it is created again":               {[]phase{briefly(nxdomain), briefly(old)}, [3]string{old.ip, old.ip, old.ip}},
-		"a refused query":                   {[]phase{briefly(old), briefly(refused)}, [3]string{"", "", old.ip}},
-		"an outage at the start":            {[]phase{{silence, 0, true}}, [3]string{}},
+		"a name moves":                      {[]phase{briefly(old), {moved, 0, true}}, [2]string{moved.ip, moved.ip}},
+		"a slow server moves it":            {[]phase{briefly(old), briefly(slowly(moved))}, [2]string{moved.ip, moved.ip}},
+		"SERVFAIL":                          {[]phase{briefly(old), briefly(servfail)}, [2]string{old.ip, old.ip}},
+		"the first timeout":                 {[]phase{long(old), {silence, 0, true}}, [2]string{old.ip, old.ip}},
+		"an hour of SERVFAIL":               {[]phase{briefly(old), long(servfail)}, [2]string{old.ip, old.ip}},
+		"an hour of timeouts":               {[]phase{briefly(old), long(silence)}, [2]string{old.ip, old.ip}},
+		"a second outage after an idle day": {[]phase{briefly(old), briefly(servfail), {moved, 24 * time.Hour, true}, briefly(servfail)}, [2]string{moved.ip, moved.ip}},
+		"a deleted name":                    {[]phase{briefly(old), briefly(nxdomain)}, [2]string{"", old.ip}},
+		"a slow server deletes it":          {[]phase{briefly(old), briefly(slowly(nxdomain))}, [2]string{"", old.ip}},
+		"an outage after its deletion":      {[]phase{briefly(old), briefly(nxdomain), briefly(servfail)}, [2]string{"", old.ip}},
+		"it is created again":               {[]phase{briefly(nxdomain), briefly(old)}, [2]string{old.ip, old.ip}},
+		"a refused query":                   {[]phase{briefly(old), briefly(refused)}, [2]string{"", old.ip}},
+		"an outage at the start":            {[]phase{{silence, 0, true}}, [2]string{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -60,7 +60,7 @@ func New(networks []netip.Prefix, log *slog.Logger) *Proxies {
 
 // Resolve returns r with the RemoteAddr and TLS of its client. Forwarding headers count only if
 // the peer is trusted. RemoteAddr is empty if a trusted proxy reports something other than an IP
-// address: the client is then unknown, and is never taken to be the proxy.
+// address: the client is then unknown, and is never taken to be the proxy. The context of the result has the [Claim], if any.
 func (p *Proxies) Resolve(r *http.Request) *http.Request { return p.ResolveFrom(r, false) }
 
 // ProofHeader has the proof that a request comes from a gateway that is a member of the store.
@@ -72,15 +72,16 @@ func (p *Proxies) ResolveFrom(r *http.Request, isGateway bool) *http.Request {
 	if addresses == nil && schemes == nil {
 		return r
 	}
+	chain := entries(addresses)
 	if peer := Address(r.RemoteAddr); !isGateway && !p.trusts(peer) {
 		p.warnOnce(peer)
-		return r
+		return p.withClaim(r, chain)
 	}
 	r = r.WithContext(r.Context()) // a shallow copy
 	hops := 1
 	if addresses != nil {
 		var client netip.Addr
-		client, hops = p.client(entries(addresses))
+		client, hops = p.client(chain)
 		r.RemoteAddr = ""
 		if client.IsValid() {
 			r.RemoteAddr = client.String()
@@ -92,7 +93,7 @@ func (p *Proxies) ResolveFrom(r *http.Request, isGateway bool) *http.Request {
 			r.TLS = &tls.ConnectionState{} // of an unknown version
 		}
 	}
-	return r
+	return p.withClaim(r, chain[:len(chain)-hops])
 }
 
 func (p *Proxies) trusts(address netip.Addr) bool {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -70,6 +71,19 @@ func (i Inherited) Listen(name, address string) (net.Listener, error) {
 		return nil, nil
 	}
 	return net.Listen("tcp", address)
+}
+
+// CloseOthers closes the sockets without one of the names, so that their clients fail instead of waiting forever.
+func (i Inherited) CloseOthers(names ...string) error {
+	for name, socket := range i {
+		if slices.Contains(names, name) {
+			continue
+		}
+		if err := socket.Close(); err != nil {
+			return fmt.Errorf("close socket %s: %w", name, err)
+		}
+	}
+	return nil
 }
 
 // Tell sends a word to systemd, such as READY=1 (sd_notify(3)), if it listens.

@@ -11,13 +11,11 @@ import (
 	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/frontend"
-	"github.com/doorward/doorward/sidecar/versitygw"
 )
 
 // Sockets are where S3 servers ask an authorizer. Those that are nil are not served.
 type Sockets struct {
 	Frames  net.Listener // of sidecar/protocol, a unix socket
-	Gateway net.Listener // of versitygw's protocol, a unix socket
 	HTTP    net.Listener // of proxies, webhooks, health and metrics, on loopback
 	Metrics net.Listener // of health and metrics, for other hosts
 
@@ -25,7 +23,6 @@ type Sockets struct {
 
 	Server   sidecar.ServerConfig
 	Frontend frontend.Config
-	Version  string
 	Log      *slog.Logger
 }
 
@@ -42,13 +39,6 @@ func (s Sockets) Open(a *sidecar.Authorizer) *service.Part {
 	if s.Frames != nil {
 		server := sidecar.NewServer(s.Server, a)
 		serve = append(serve, func(ctx context.Context) error { return server.Serve(ctx, s.Frames) })
-	}
-	if s.Gateway != nil {
-		// The gateway signs with its own root pair, which nobody here knows: the socket's
-		// peer credentials say who may ask.
-		server := s.overHTTP(versitygw.New(versitygw.Config{Version: s.Version, Logger: s.Log.With("part", "versitygw")}, a))
-		server.ConnContext = sidecar.WithPeer
-		serve = append(serve, func(ctx context.Context) error { return service.ServeHTTP(ctx, server, s.Gateway, nil) })
 	}
 	if s.HTTP != nil {
 		open := new(service.Connections)
@@ -73,7 +63,7 @@ func (s Sockets) overHTTP(handler http.Handler) *http.Server {
 // Close closes sockets that were never served.
 func (s Sockets) Close() error {
 	var failed error
-	for _, l := range []net.Listener{s.Frames, s.Gateway, s.HTTP, s.Metrics} {
+	for _, l := range []net.Listener{s.Frames, s.HTTP, s.Metrics} {
 		if l != nil {
 			failed = errors.Join(failed, l.Close())
 		}

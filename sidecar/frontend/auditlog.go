@@ -12,7 +12,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// This file reads S3 servers' audit logs to detect created and deleted buckets. An authorization request
+// This file reads MinIO's audit log to detect created and deleted buckets. An authorization request
 // does not show whether the operation succeeded. RustFS's log is not usable for this either: it records
 // success for the creation of a bucket that already existed.
 
@@ -30,8 +30,8 @@ type bucketEvent struct {
 func eventOf(operation, bucket, by string, status int) (e bucketEvent, ok bool) {
 	e = bucketEvent{bucket: bucket, by: iam.AccessKeyID(by)}
 	switch operation {
-	case "PutBucket", "s3_CreateBucket": // MinIO, versitygw
-	case "DeleteBucket", "s3_DeleteBucket":
+	case "PutBucket":
+	case "DeleteBucket":
 		e.gone = true
 	default:
 		return e, false
@@ -79,34 +79,17 @@ func readMinIOLog(body []byte) (events []bucketEvent, err error) {
 	}
 }
 
-func readVersityLog(body []byte) ([]bucketEvent, error) {
-	var entry struct {
-		Bucket, Requester, Operation string
-		HTTPStatus                   int `json:"HttpStatus"`
-	}
-	if len(body) == 0 { // versitygw sends an empty body at startup
-		return nil, nil
-	}
-	if err := json.Unmarshal(body, &entry); err != nil {
-		return nil, err
-	}
-	if e, ok := eventOf(entry.Operation, entry.Bucket, entry.Requester, entry.HTTPStatus); ok {
-		return []bucketEvent{e}, nil
-	}
-	return nil, nil
-}
-
 // log receives audit log entries from an S3 server and reports the bucket events to the store. The server
 // authenticates with the same token as for its other requests.
-func (d *doors) log(w http.ResponseWriter, r *http.Request, token string, read func([]byte) ([]bucketEvent, error)) {
-	if subtle.ConstantTimeCompare([]byte(token), []byte(d.config.MinIOToken)) != 1 {
+func (d *doors) log(w http.ResponseWriter, r *http.Request) {
+	if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte(d.config.MinIOToken)) != 1 {
 		http.Error(w, "The token does not match minio_token_file.", http.StatusForbidden)
 		return
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxLog))
 	var events []bucketEvent
 	if err == nil {
-		events, err = read(body)
+		events, err = readMinIOLog(body)
 	}
 	if err != nil {
 		http.Error(w, "The body contains no audit log entries.", http.StatusBadRequest)

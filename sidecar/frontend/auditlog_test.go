@@ -30,10 +30,6 @@ func TestServersTellWhichBucketsTheyMade(t *testing.T) {
 		{"no JSON", "/minio/audit", "Bearer hook", `PutBucket`, 400, nil},
 		{"a client that wants a success if the bucket is there", "/minio/audit", "Bearer hook", `{"api":{"name":"PutBucket","bucket":"old","statusCode":200},"requestHeader":{"Host":"s3","X-Minio-Force-Create":"true"},"accessKey":"alice"}`, 200, nil},
 		{"a client of which that is not known", "/minio/audit", "Bearer hook", `{"api":{"name":"PutBucket","bucket":"old","statusCode":200},"accessKey":"alice"}`, 200, nil},
-		{"versitygw's probe", "/versitygw/audit?token=hook", "", ``, 200, nil},
-		{"versitygw", "/versitygw/audit?token=hook", "", `{"BucketOwner":"root","Bucket":"three","Requester":"alice","Operation":"s3_CreateBucket","HttpStatus":200}`, 200, []string{"alice made three"}},
-		{"versitygw, refused", "/versitygw/audit?token=hook", "", `{"Bucket":"old","Requester":"alice","Operation":"s3_CreateBucket","HttpStatus":409}`, 200, nil},
-		{"versitygw without the token", "/versitygw/audit", "", `{"Bucket":"old","Requester":"alice","Operation":"s3_CreateBucket","HttpStatus":200}`, 403, nil},
 	} {
 		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, row.path, strings.NewReader(row.body))
 		r.Header.Set("Authorization", row.token)
@@ -53,13 +49,10 @@ func TestServersTellWhichBucketsTheyMade(t *testing.T) {
 
 func FuzzAuditLog(f *testing.F) {
 	f.Add(`{"api":{"name":"PutBucket","bucket":"one","statusCode":200},"requestHeader":{"Host":"s3"},"accessKey":"alice"}`)
-	f.Add(`{"Bucket":"three","Requester":"alice","Operation":"s3_CreateBucket","HttpStatus":200}`)
 	f.Fuzz(func(t *testing.T, body string) {
-		for _, read := range []func([]byte) ([]bucketEvent, error){readMinIOLog, readVersityLog} {
-			events, err := read([]byte(body))
-			if err != nil && len(events) > 0 || slices.ContainsFunc(events, func(e bucketEvent) bool { return e.bucket == "" || e.by == iam.AccessKeyID("") }) {
-				t.Errorf("%q: %+v, %v", body, events, err)
-			}
+		events, err := readMinIOLog([]byte(body))
+		if err != nil && len(events) > 0 || slices.ContainsFunc(events, func(e bucketEvent) bool { return e.bucket == "" || e.by == iam.AccessKeyID("") }) {
+			t.Errorf("%q: %+v, %v", body, events, err)
 		}
 	})
 }

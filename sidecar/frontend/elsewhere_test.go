@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/internal/memstore"
 )
 
@@ -24,7 +25,9 @@ func TestTheServerWritesNowhereElse(t *testing.T) {
 			{Name: "all", Document: `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":` + row.may + `}}`}}}
 		store.Secret("alice", "secret-alice")
 		index := store.Write(iam.Change{User: alice}, iam.Change{AccessKey: &iam.AccessKey{ID: "alice", Owner: alice.Ref(), Status: iam.Active}}, iam.Change{Bucket: &iam.Bucket{Name: "own", Account: account}})
-		h := New(Config{Proxy: &Nginx}, follow(t, store, index))
+		h := New(Config{Proxy: &Nginx}, follow(t, store, index, func(c *sidecar.Config) {
+			c.Supports = []string{"tags", "logging", "replication", "PutBucketInventoryConfiguration", "PutBucketAnalyticsConfiguration", "RestoreObject"}
+		}))
 		for target, want := range map[string]int{
 			"/own?logging": status, "/own?replication": status, "/own?inventory&id=a": status, "/own?analytics&id=a": status,
 			"/own?tagging": 200, "/own/key": 200,

@@ -219,7 +219,7 @@ func TestMinIOWebhook(t *testing.T) {
 
 // TestEachProxyAsksAtAPathOfItsOwn tells about one request in the fields of each.
 func TestEachProxyAsksAtAPathOfItsOwn(t *testing.T) {
-	h, _ := handler(t, Config{})
+	h, _ := handler(t, Config{Proxy: &Traefik})
 	for name, p := range Proxies {
 		r := asked(t, "secret-alice", "GET", "/bucket/a")
 		r.URL.Path = "/auth/" + name

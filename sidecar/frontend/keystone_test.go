@@ -37,7 +37,7 @@ func claimed(t *testing.T, id, secret string, alphabet *base64.Encoding, at time
 
 func TestKeystoneTellsWhoSigned(t *testing.T) {
 	a, store := newAuthorizer(t)
-	h := New(Config{}, a)
+	h := New(Config{Proxy: &Nginx}, a)
 	alice, _ := store.View().User(iam.FirstAccount, "alice")
 	store.Secret("ASIASESSION", "secret-session")
 	store.Secret("AKIADISABLED", "secret")
@@ -92,7 +92,7 @@ func TestKeystoneTellsWhoSigned(t *testing.T) {
 // the token, if the request is for its Swift API.
 func TestKeystoneGivesServersTokensThatNobodyGuesses(t *testing.T) {
 	a, _ := newAuthorizer(t)
-	h, given := New(Config{}, a), map[string]bool{}
+	h, given := New(Config{Proxy: &Nginx}, a), map[string]bool{}
 	for range 3 {
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/v3/auth/tokens", strings.NewReader(`{"auth":{}}`)))
@@ -107,7 +107,7 @@ func TestKeystoneGivesServersTokensThatNobodyGuesses(t *testing.T) {
 // TestKeystoneLocksWhoGuesses, also if the host asks at a unix socket, which has no address.
 func TestKeystoneLocksWhoGuesses(t *testing.T) {
 	a, _ := newAuthorizer(t)
-	h := New(Config{}, a)
+	h := New(Config{Proxy: &Nginx}, a)
 	for _, from := range []string{"127.0.0.1:4321", "@"} {
 		ask := func(id, secret string) int {
 			w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, "/v3/s3tokens", strings.NewReader(claimed(t, id, secret, base64.StdEncoding, time.Now())))

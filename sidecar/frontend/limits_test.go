@@ -33,7 +33,7 @@ func TestAnUploadCountsWithItsSize(t *testing.T) {
 			if err := a.Wait(t.Context(), index); err != nil {
 				t.Fatal(err)
 			}
-			doors := New(Config{}, a)
+			doors := New(Config{Proxy: &Nginx}, a)
 			r := httptest.NewRequest(http.MethodGet, "/auth/"+name, nil)
 			r.Host = "s3.example"
 			for field, value := range row.fields {

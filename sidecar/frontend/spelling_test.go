@@ -151,7 +151,7 @@ func interfaces(t *testing.T, a *sidecar.Authorizer) map[string]func(wire) strin
 			return answer.Decision.String() + " " + answer.Code + " " + answer.Resource
 		},
 	}
-	h := New(Config{}, a)
+	h := New(Config{Proxy: &Nginx}, a)
 	for name, p := range Proxies {
 		ask["/auth/"+name] = func(r wire) string { return askProxy(h, name, p, r) }
 	}

@@ -31,7 +31,7 @@ func TestWebhooksWantAllowedWhatTheServerDoes(t *testing.T) {
 		}}
 		store.Write(iam.Change{User: u}, iam.Change{AccessKey: &iam.AccessKey{ID: iam.AccessKeyID(name), Owner: u.Ref(), Status: iam.Active}})
 	}
-	h := New(Config{MinIOToken: "Bearer secret"}, follow(t, store, store.View().Index()))
+	h := New(Config{Proxy: &Nginx, MinIOToken: "Bearer secret"}, follow(t, store, store.View().Index()))
 	for _, row := range []struct {
 		account, action, object, conditions string
 		want                                bool

@@ -27,6 +27,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/middleware"
+	"github.com/doorward/doorward/middleware/middlewaretest"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/client"
 	"github.com/doorward/doorward/sidecar/daemon"
@@ -74,9 +75,13 @@ func newPausingSite(s *servedSite) *pausingSite {
 		p.fronts = append(p.fronts, front{name: "gateway, " + name, address: p.listen(g)})
 	}
 	all = append(all, compat.ExactKeys, compat.FolderObjects, compat.ConditionalWrites)
-	m, err := middleware.New(s.t.Context(), http.HandlerFunc(p.serveS3), middleware.Config{Store: s.api.String(), Socket: p.socketPath(), Supports: all})
+	listener, _ := middlewaretest.Listen(s.t)
+	server := &http.Server{Handler: http.HandlerFunc(p.serveS3), Addr: listener.Addr().String()}
+	middlewaretest.Serve(s.t, server, listener, middleware.Config{Store: s.api.String(), Socket: p.socketPath(), Supports: all})
+	response, err := http.Get("http://" + server.Addr + "/favicon.ico") // Serve has wrapped the handler once it responds
 	must(s.t, err)
-	address := p.listen(m)
+	response.Body.Close()
+	address := p.listen(server.Handler)
 	p.fronts = append(p.fronts, front{name: "middleware", address: address}, front{name: "middleware, HTTP/2", address: address, isHTTP2: true})
 	return p
 }

@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/doorward/doorward/cmd/doorward/config"
 )
 
 // neverSuggested are the commands that can discard changes.
@@ -60,7 +62,11 @@ func explainFlagError(cmd *cobra.Command, err error) error {
 	if words := cmd.Flags().Args(); len(words) > 0 && strings.HasSuffix(cmd.Use, " COMMAND") {
 		return rejectCommand(cmd, words[0])
 	}
-	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && strings.HasPrefix(unknown.GetSpecifiedName(), "password") {
+	unknown, isUnknown := errors.AsType[*pflag.NotExistError](err)
+	if isUnknown && config.ExplainRemoved(unknown.GetSpecifiedName()) != "" {
+		return withHint(err, "%s.", config.ExplainRemoved(unknown.GetSpecifiedName()))
+	}
+	if isUnknown && strings.HasPrefix(unknown.GetSpecifiedName(), "password") {
 		if cmd.Flags().Lookup("secret-key") != nil {
 			return withHint(err, "A user's password is the secret key: use --secret-key or --secret-key-file.")
 		}

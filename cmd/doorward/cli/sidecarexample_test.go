@@ -14,7 +14,7 @@ func TestTheLocalExampleOfASidecarOverridesEverySystemPath(t *testing.T) {
 	if err := cmd.ParseFlags(strings.Fields(example)); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"state", "socket", "versitygw-socket"} {
+	for _, name := range []string{"state", "socket"} {
 		if flag := cmd.Flag(name); !flag.Changed || filepath.IsAbs(flag.Value.String()) {
 			t.Errorf("%q lacks a relative --%s, so it needs root", example, name)
 		}

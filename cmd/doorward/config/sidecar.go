@@ -49,30 +49,30 @@ type Sidecar struct {
 	Endpoints []string `yaml:"endpoints"`
 	// HideBuckets has only the store's first account list buckets.
 	HideBuckets bool `yaml:"hide_buckets"`
+	// Supports are the operations and groups that the S3 server behind a proxy supports beyond the core operations.
+	Supports []string `yaml:"backend_supports"`
 	// BucketPolicyCacheMiB is the maximum memory of compiled bucket policies; 0: the default.
 	BucketPolicyCacheMiB int `yaml:"bucket_policy_cache_mib"`
 
-	// Socket is the path of the socket with frames, Gateway that of versitygw's
-	// protocol; HTTP is the loopback address of the HTTP doors; at Metrics other hosts get
+	// Socket is the path of the socket with frames;
+	// HTTP is the loopback address of the HTTP doors; at Metrics other hosts get
 	// health and metrics, and nothing else. Empty: none.
 	Socket  string `yaml:"socket"`
-	Gateway string `yaml:"versitygw_socket"`
 	HTTP    string `yaml:"http"`
 	Metrics string `yaml:"metrics"`
 	// Users are those that may connect to the sockets, names or numbers; default: the
-	// process's own and root. The others narrow that for one operation: checks, verifying,
-	// chunks, and the socket of versitygw, which gives signing keys too; default: Users.
+	// process's own and root. The others narrow that for one operation: checks, verifying
+	// and chunks; default: Users.
 	// KeyUsers may ask for signing keys; default: the process's own and root. Group owns
 	// the sockets.
-	Users        []string `yaml:"users"`
-	CheckUsers   []string `yaml:"check_users"`
-	VerifyUsers  []string `yaml:"verify_users"`
-	ChunkUsers   []string `yaml:"chunk_users"`
-	KeyUsers     []string `yaml:"key_users"`
-	GatewayUsers []string `yaml:"versitygw_users"`
-	Group        string   `yaml:"group"`
-	// Proxy is the kind of proxy that asks at /auth; empty closes that path. Each kind can
-	// ask at /auth/KIND whatever it says. MinIOToken
+	Users       []string `yaml:"users"`
+	CheckUsers  []string `yaml:"check_users"`
+	VerifyUsers []string `yaml:"verify_users"`
+	ChunkUsers  []string `yaml:"chunk_users"`
+	KeyUsers    []string `yaml:"key_users"`
+	Group       string   `yaml:"group"`
+	// Proxy is the kind of proxy that asks at /auth; each kind then also asks at /auth/KIND. Empty closes
+	// these paths and Keystone's. MinIOToken
 	// is a file with what MinIO sends in Authorization; empty closes the webhook. MinIOBehindProxy says
 	// that a proxy in front of MinIO tells it the addresses of clients.
 	Proxy            string `yaml:"proxy"`
@@ -119,10 +119,10 @@ var SidecarSettings = []Setting[Sidecar]{
 	{"regions", "additional `REGIONS` that are accepted in signatures", func(s *Sidecar) any { return &s.Regions }},
 	{"any_region", "`BOOL`: accept signatures for every region, except an empty one", func(s *Sidecar) any { return &s.AnyRegion }},
 	{"endpoints", "`HOSTS` of the S3 server, for virtual-hosted-style requests", func(s *Sidecar) any { return &s.Endpoints }},
-	{"hide_buckets", "`BOOL`: only the store's first account may list buckets, because versitygw, and S3 servers behind a proxy or Envoy, list the buckets of all accounts. Not for the sidecar of a gateway", func(s *Sidecar) any { return &s.HideBuckets }},
+	{"hide_buckets", "`BOOL`: only the store's first account may list buckets, because your own S3 server lists the buckets of all accounts. That always applies to proxies and Envoy. Not for the sidecar of a gateway", func(s *Sidecar) any { return &s.HideBuckets }},
+	{"backend_supports", "`NAMES` of S3 operations, such as PutBucketWebsite, and of groups, such as versioning, that the S3 server behind a proxy or Envoy supports beyond the core operations; all others get 501", func(s *Sidecar) any { return &s.Supports }},
 	{"bucket_policy_cache_mib", "maximum `MIB` of memory for compiled bucket policies, used on demand; 0: the default of 128", func(s *Sidecar) any { return &s.BucketPolicyCacheMiB }},
 	{"socket", "`PATH` of the socket for S3 servers (docs/reference/protocol.md)", func(s *Sidecar) any { return &s.Socket }},
-	{"versitygw_socket", "`PATH` of the socket for versitygw", func(s *Sidecar) any { return &s.Gateway }},
 	{"http", "loopback `ADDRESS` of /auth, /minio/authz, /rustfs/authz, Keystone's /v3, health and metrics", func(s *Sidecar) any { return &s.HTTP }},
 	{"metrics", "`ADDRESS` of health and metrics for other hosts, such as :8476; empty: served only at the http address", func(s *Sidecar) any { return &s.Metrics }},
 	{"users", "`USERS` that may connect to the sockets, in addition to this process's user; default: root", func(s *Sidecar) any { return &s.Users }},
@@ -130,9 +130,8 @@ var SidecarSettings = []Setting[Sidecar]{
 	{"verify_users", "`USERS` that may request signature verification; default: users", func(s *Sidecar) any { return &s.VerifyUsers }},
 	{"chunk_users", "`USERS` that may request chunk signature verification; default: users", func(s *Sidecar) any { return &s.ChunkUsers }},
 	{"key_users", "`USERS` that may request signing keys; default: this process's user and root", func(s *Sidecar) any { return &s.KeyUsers }},
-	{"versitygw_users", "`USERS` that may connect to versitygw's socket, which also returns signing keys; default: users", func(s *Sidecar) any { return &s.GatewayUsers }},
 	{"group", "`GROUP` that owns the sockets", func(s *Sidecar) any { return &s.Group }},
-	{"proxy", "`KIND` of proxy that calls /auth: " + strings.Join(proxies, ", ") + "; every kind can call /auth/KIND without this setting", func(s *Sidecar) any { return &s.Proxy }},
+	{"proxy", "`KIND` of proxy that calls /auth: " + strings.Join(proxies, ", ") + "; any value also opens /auth/KIND and Keystone's /v3 to every user of this host; empty: they return 404", func(s *Sidecar) any { return &s.Proxy }},
 	{"minio_token_file", "`FILE` with the Authorization header that MinIO's or RustFS's webhook sends", func(s *Sidecar) any { return &s.MinIOToken }},
 	{"minio_behind_proxy", "`BOOL`: all clients reach MinIO through a proxy that overwrites X-Forwarded-For with the client's address. Otherwise a policy with aws:SourceIp denies requests that have X-Forwarded-For, X-Real-IP or Forwarded, because MinIO takes the address from those headers", func(s *Sidecar) any { return &s.MinIOBehindProxy }},
 	{"decision_log", "`FILE` that decisions are appended to; - is standard output", func(s *Sidecar) any { return &s.DecisionLog }},
@@ -145,7 +144,7 @@ var SidecarSettings = []Setting[Sidecar]{
 func DefaultSidecar() Sidecar {
 	return Sidecar{
 		State: "/var/lib/doorward-sidecar", BackendName: iam.MainBackend, Region: "us-east-1",
-		Socket: "/run/doorward/sidecar.sock", Gateway: "/run/doorward/versitygw.sock", HTTP: "127.0.0.1:8475",
+		Socket: "/run/doorward/sidecar.sock", HTTP: "127.0.0.1:8475",
 		Allows: 1, LogLevel: "info", LogFormat: "text",
 	}
 }
@@ -184,10 +183,8 @@ func (s *Sidecar) Validate() error {
 		return errors.New("plain and certificate are both set: set only one of them")
 	case s.State == "":
 		return errors.New("state is empty: set it to a directory")
-	case s.Socket == "" && s.Gateway == "" && s.HTTP == "":
-		return errors.New("socket, versitygw_socket and http are empty: set at least one, so that clients can connect")
-	case s.Socket != "" && s.Socket == s.Gateway:
-		return fmt.Errorf("socket and versitygw_socket are both %q: each needs a path of its own", s.Socket)
+	case s.Socket == "" && s.HTTP == "":
+		return errors.New("socket and http are empty: set at least one, so that clients can connect")
 	case s.Region == "":
 		return errors.New("region is empty: set it to the region of the S3 server, such as us-east-1")
 	case s.BucketPolicyCacheMiB < 0 || s.BucketPolicyCacheMiB > maxCacheMiB:
@@ -221,6 +218,9 @@ func (s *Sidecar) Validate() error {
 	}
 	if err := errors.Join(validateRegions("region", s.Region), validateRegions("regions", s.Regions...)); err != nil && !s.AnyRegion {
 		return err
+	}
+	if _, err := s3.ParseSupported(s.Supports); err != nil {
+		return fmt.Errorf("backend_supports: %w", err)
 	}
 	if err := s.validateHTTP(); err != nil {
 		return err

@@ -29,9 +29,9 @@ var hostSettings = strings.Fields(`
 
 	backend backend_key_file backend_access_key backend_authorities backend_type backend_probe_file exact_keys trailing_checksums conditional_writes
 	payload_verification backend_supports aes256_requests measure_all_buckets measure_quotas_only more_backends new_buckets
-	proxy_protocol store store_authorities console sidecar_socket ready_needs_backend access_log.flush_seconds request_log
+	proxy_protocol store store_authorities console sidecar_socket account_metrics ready_needs_backend access_log.flush_seconds request_log
 
-	hide_buckets socket versitygw_socket users check_users verify_users chunk_users key_users versitygw_users group proxy
+	hide_buckets socket users check_users verify_users chunk_users key_users group proxy
 	minio_token_file minio_behind_proxy decision_log decision_log_allows`)
 
 func listNames[C any](settings []Setting[C]) (names []string) {

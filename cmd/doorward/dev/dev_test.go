@@ -88,22 +88,18 @@ func TestASecondStartWithTheSameDataSaysWhoHasIt(t *testing.T) {
 	}
 }
 
-func TestProgramsAreCalledAsTheShellFindsThem(t *testing.T) {
-	here, elsewhere := t.TempDir(), t.TempDir()
-	program := filepath.Join(here, "gateway")
-	t.Setenv("PATH", elsewhere)
-	if got := called("gateway", program); got != "gateway" {
-		t.Errorf("one that is not there is called %s", got)
+func TestTheProgramIsCalledAsTheShellFindsIt(t *testing.T) {
+	path, err := os.Executable()
+	dir := t.TempDir()
+	t.Setenv("PATH", dir)
+	if got := findProgram(); got != path {
+		t.Errorf("outside of PATH, it is called %s: %v", got, err)
 	}
-	if err := os.WriteFile(program, nil, 0o755); err != nil {
+	if err := os.Symlink(path, filepath.Join(dir, "doorward")); err != nil {
 		t.Fatal(err)
 	}
-	if got := called("gateway", program); got != program {
-		t.Errorf("one that no name finds is called %s", got)
-	}
-	t.Setenv("PATH", here)
-	if got := called("gateway", program); got != "gateway" {
-		t.Errorf("one that its name finds is called %s", got)
+	if got := findProgram(); got != "doorward" {
+		t.Errorf("in PATH, it is called %s", got)
 	}
 }
 
@@ -123,9 +119,9 @@ func TestReadyFileIsPrivateAndWhole(t *testing.T) {
 }
 
 func TestALongSocketPathIsRefusedWithAWayOut(t *testing.T) {
-	c := Config{Socket: filepath.Join(t.TempDir(), strings.Repeat("d", maxSocket))}
-	if err := c.complete(); err == nil || !strings.Contains(err.Error(), "--socket") {
-		t.Errorf("error %v, want one that names --socket", err)
+	c := Config{Frames: filepath.Join(t.TempDir(), strings.Repeat("d", maxSocket))}
+	if err := c.complete(); err == nil || !strings.Contains(err.Error(), "--frames-socket") {
+		t.Errorf("error %v, want one that names --frames-socket", err)
 	}
 }
 
@@ -164,7 +160,7 @@ func TestTheSidecarRecipeHasAWarningAndNoPlaceBesideAGateway(t *testing.T) {
 			t.Fatal(err)
 		}
 		for text, want := range map[string]bool{
-			"versitygw": gateway == "", "lacks the gateway's isolation": gateway == "", "--endpoint-url http://127.0.0.1:2 s3 ls": gateway != "",
+			"versitygw": false, "start with --s3": gateway == "", "--endpoint-url http://127.0.0.1:2 s3 ls": gateway != "",
 		} {
 			if strings.Contains(out.String(), text) != want {
 				t.Errorf("gateway %q: contains %q is not %v:\n%s", gateway, text, want, &out)

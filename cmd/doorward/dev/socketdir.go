@@ -19,9 +19,7 @@ func (p *parts) placeSockets() (err error) {
 			return fmt.Errorf("the data directory cannot have Unix sockets: %w: %w", cause, err)
 		}
 	}
-	dir := cmp.Or(p.socketDir, p.Dir)
-	p.Socket = cmp.Or(p.Socket, filepath.Join(dir, "versitygw.sock"))
-	p.Frames = cmp.Or(p.Frames, filepath.Join(dir, "sidecar.sock"))
+	p.Frames = cmp.Or(p.Frames, filepath.Join(cmp.Or(p.socketDir, p.Dir), "sidecar.sock"))
 	return nil
 }
 
@@ -45,7 +43,7 @@ func (p *parts) checkSockets(dir string) error {
 	if p.S3 && strings.Contains(dir, ":") {
 		return errors.New("the S3 server would take a path with a colon for HOST:PORT")
 	}
-	name := ("." + rand.Text())[:len("versitygw.sock.new")]
+	name := ("." + rand.Text())[:len("sidecar.sock.new")]
 	probe, err := net.Listen("unix", filepath.Join(dir, name))
 	if err != nil {
 		return err

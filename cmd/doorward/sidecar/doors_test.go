@@ -22,10 +22,8 @@ func TestTheSidecarsOwnUserMayAlwaysConnect(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, socket := range []server.Socket{got.frames, got.gateway} {
-		if len(socket.Users) != 2 || !slices.Contains(socket.Users, os.Getuid()) {
-			t.Errorf("%s is open to %v", socket.Path, socket.Users)
-		}
+	if users := got.frames.Users; len(users) != 2 || !slices.Contains(users, os.Getuid()) {
+		t.Errorf("the socket is open to %v", users)
 	}
 	got.frames.Refused(server.Peer{UID: 0})
 	for _, want := range []string{"user=root", "socket=" + settings.Socket, "setting=users"} {

@@ -115,7 +115,7 @@ func serve(ctx context.Context, settings *config.Sidecar, p Process, r *reload) 
 	open := sockets.Open(host.Authorizer())
 	defer closing(open.Stop)
 
-	p.Log.Info("serving", "sidecar", host.Name(), "socket", settings.Socket, "versitygw", settings.Gateway, "http", settings.HTTP, "version", p.Version)
+	p.Log.Info("serving", "sidecar", host.Name(), "socket", settings.Socket, "http", settings.HTTP, "version", p.Version)
 	p.ReportServing(ctx)
 	return r.wait(ctx, sockets, follower.Ended(), open.Ended(), decisions.Ended()), nil
 }
@@ -125,7 +125,7 @@ func Embedding(s *config.Sidecar, p Process, counters *metrics.Metrics, decision
 	rules := sidecar.DefaultConfig()
 	rules.Region, rules.Regions, rules.AnyRegion, rules.Endpoints = s.Region, s.Regions, s.AnyRegion, s.Endpoints
 	rules.Backend = s.BackendName
-	rules.HideBuckets = s.HideBuckets
+	rules.HideBuckets, rules.Supports = s.HideBuckets, s.Supports
 	rules.BucketPolicyBytes = s.BucketPolicyCacheMiB << 20
 	rules.Events = embed.Log(p.Log)
 	if decisions != nil {

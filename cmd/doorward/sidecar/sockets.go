@@ -25,16 +25,15 @@ import (
 // The names of the sockets that may be held (FileDescriptorName= of systemd).
 const (
 	framesSocket  = "sidecar"
-	gatewaySocket = "versitygw"
 	httpSocket    = "http"
 	metricsSocket = "metrics"
 )
 
 // access says who may ask what at the sockets.
 type access struct {
-	operations      map[protocol.Type][]int
-	frames, gateway sidecar.Socket
-	frontend        frontend.Config
+	operations map[protocol.Type][]int
+	frames     sidecar.Socket
+	frontend   frontend.Config
 }
 
 // readAccess looks up the users, the group and the token that the settings name.
@@ -52,13 +51,6 @@ func readAccess(s *config.Sidecar, p Process) (a access, err error) {
 	}
 	if len(a.frames.Users) > 0 { // it can read what this process keeps, and the gateway's unit runs as it
 		a.frames.Users = append(a.frames.Users, os.Getuid())
-	}
-	a.gateway = a.frames
-	a.gateway.Path, a.gateway.Refused = s.Gateway, refusedAt(p.Log, s.Gateway, "versitygw_users")
-	if len(s.GatewayUsers) > 0 {
-		if a.gateway.Users, err = userIDs("versitygw_users", s.GatewayUsers); err != nil {
-			return a, err
-		}
 	}
 	a.frontend, err = frontDoors(s, p)
 	return a, err
@@ -82,18 +74,18 @@ func takeSockets(s *config.Sidecar, held service.Inherited, p Process) (sockets 
 			err = errors.Join(err, sockets.Close())
 		}
 	}()
+	if err := held.CloseOthers(framesSocket, httpSocket, metricsSocket); err != nil {
+		return sockets, err
+	}
 	access, err := readAccess(s, p)
 	if err != nil {
 		return sockets, err
 	}
-	sockets = daemon.Sockets{Server: sidecar.DefaultServerConfig(), Frontend: access.frontend, Version: p.Version, Log: p.Log}
+	sockets = daemon.Sockets{Server: sidecar.DefaultServerConfig(), Frontend: access.frontend, Log: p.Log}
 	sockets.Server.Name, sockets.Server.Logger = "doorward "+p.Version, p.Log.With("part", "socket")
 	sockets.Server.Users = access.operations
 	if sockets.Frames, err = takeSocket(held, framesSocket, access.frames); err != nil {
 		return sockets, describeSocketError("socket", err)
-	}
-	if sockets.Gateway, err = takeSocket(held, gatewaySocket, access.gateway); err != nil {
-		return sockets, describeSocketError("versitygw_socket", err)
 	}
 	if sockets.HTTP, err = held.Listen(httpSocket, s.HTTP); err != nil {
 		return sockets, fmt.Errorf("http: %w", err)
@@ -119,7 +111,7 @@ func tryDoors(s *config.Sidecar, own map[string]string, p Process) error {
 		name    string
 		address *string
 	}{
-		{framesSocket, &rest.Socket}, {gatewaySocket, &rest.Gateway}, {httpSocket, &rest.HTTP}, {metricsSocket, &rest.Metrics},
+		{framesSocket, &rest.Socket}, {httpSocket, &rest.HTTP}, {metricsSocket, &rest.Metrics},
 	} {
 		address, found := own[socket.name]
 		if systemd := found && address == ""; systemd || slices.Contains(slices.Collect(maps.Values(own)), *socket.address) {
@@ -154,14 +146,14 @@ func takeSocket(held service.Inherited, name string, unix sidecar.Socket) (net.L
 
 // open are the sockets that are open, by name.
 func open(sockets daemon.Sockets) map[string]net.Listener {
-	all := map[string]net.Listener{framesSocket: sockets.Frames, gatewaySocket: sockets.Gateway, httpSocket: sockets.HTTP, metricsSocket: sockets.Metrics}
+	all := map[string]net.Listener{framesSocket: sockets.Frames, httpSocket: sockets.HTTP, metricsSocket: sockets.Metrics}
 	maps.DeleteFunc(all, func(_ string, l net.Listener) bool { return l == nil })
 	return all
 }
 
 // ownAddresses returns where this process listens at each open socket; empty for systemd's.
 func ownAddresses(s *config.Sidecar, sockets daemon.Sockets, held service.Inherited) map[string]string {
-	own := map[string]string{framesSocket: s.Socket, gatewaySocket: s.Gateway, httpSocket: s.HTTP, metricsSocket: s.Metrics}
+	own := map[string]string{framesSocket: s.Socket, httpSocket: s.HTTP, metricsSocket: s.Metrics}
 	maps.DeleteFunc(own, func(name, _ string) bool { return open(sockets)[name] == nil })
 	for name, before := range held {
 		if _, found := own[name]; found && before.Own == "" {

@@ -21,7 +21,7 @@ for i in 1 2 3; do
 	until [ -s root.json ]; do sleep 0.1; done
 done
 doorward sidecar --nodes store-1:8471 --certificate tls/s3.crt --key tls/s3.key --authority tls/ca.crt --state s3 \
-	--socket "" --versitygw-socket "" --endpoints s3.example.org >s3.log 2>&1 &
+	--socket "" --proxy nginx --endpoints s3.example.org >s3.log 2>&1 &
 AWS_ACCESS_KEY_ID=$(sed -n 's/.*"access_key_id": "\(.*\)".*/\1/p' root.json)
 AWS_SECRET_ACCESS_KEY=$(sed -n 's/.*"secret_access_key": "\(.*\)".*/\1/p' root.json)
 export AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY DOORWARD_ENDPOINT=https://127.0.1.1:8470

@@ -20,7 +20,7 @@ for i in 1 2 3; do
 	until [ -s root.json ]; do sleep 0.1; done
 done
 doorward sidecar --nodes store-1:8471 --certificate tls/s3.crt --key tls/s3.key --authority tls/ca.crt --state s3 \
-	--socket "" --versitygw-socket "" --endpoints s3.example.org >s3.log 2>&1 &
+	--socket "" --proxy nginx --endpoints s3.example.org >s3.log 2>&1 &
 sidecar=$!
 # Nothing listens at the address of this gateway's S3 server.
 (umask 077 && echo key:secret >backend.key)

@@ -46,16 +46,22 @@ rm /etc/doorward/join.env
 # versitygw runs as a user of its own.
 install -d -o versitygw /srv/s3
 export ROOT_ACCESS_KEY=local ROOT_SECRET_KEY=$RANDOM$RANDOM
-setsid runuser -u versitygw -- ./versitygw --port :7070 --iam-standalone-endpoint /run/doorward/versitygw.sock posix /srv/s3 >versitygw.log 2>&1 &
+setsid runuser -u versitygw -- ./versitygw --port 127.0.0.1:7071 posix /srv/s3 >versitygw.log 2>&1 &
+# This gateway queries the sidecar as that user, and runs during the whole test.
+install -d -o versitygw /srv/front
+echo "$ROOT_ACCESS_KEY:$ROOT_SECRET_KEY" >/srv/front/key
+until_ curl -s http://127.0.0.1:7071
+setsid runuser -u versitygw -- doorward gateway --listen :7070 --http '' --state /srv/front --backend http://127.0.0.1:7071 --backend-key-file /srv/front/key >front.log 2>&1 &
 s3() { aws --endpoint-url http://127.0.0.1:7070 s3 "$@"; }
 until_ s3 ls
 s3 mb s3://photos
 s3 cp /etc/os-release s3://photos/a
-refused runuser -u nobody -- curl -s --unix-socket /run/doorward/versitygw.sock http://gateway/private/version
+refused runuser -u nobody -- curl -s --unix-socket /run/doorward/sidecar.sock http://gateway/
+journalctl -u doorward-sidecar | grep 'rejected a connection from a local user.*user=nobody'
 
 # A gateway in front of the same server, with the commands of the page, which are also at the top of its unit.
 # Without the setting nodes, it queries the sidecar.
-sed -i 's,^backend: .*,backend: http://127.0.0.1:7070,' /etc/doorward/gateway.yaml
+sed -i 's,^backend: .*,backend: http://127.0.0.1:7071,' /etc/doorward/gateway.yaml
 section Gateway | cmp - <(sed -n 's/^#   //p' /lib/systemd/system/doorward-gateway.service)
 section Gateway | sed "s/ACCESSKEY:SECRET/$ROOT_ACCESS_KEY:$ROOT_SECRET_KEY/" >gateway.sh
 test "$(wc -l <gateway.sh)" = 4
@@ -74,7 +80,10 @@ cp $examples/nginx/doorward.conf /etc/nginx/nginx.conf
 cp $examples/caddy/Caddyfile /etc/caddy/Caddyfile
 cp $examples/haproxy/* /etc/haproxy/
 ask() { curl -s --aws-sigv4 aws:amz:us-east-1:s3 --user "$1" -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' http://127.0.0.1:8080/photos/a; }
+test "$(curl -so /dev/null -w '%{http_code}' http://127.0.0.1:8475/auth/nginx)" = 404
 for proxy in nginx caddy haproxy; do
+	sed -i "s/^#*proxy: .*/proxy: $proxy/" /etc/doorward/sidecar.yaml
+	systemctl reload doorward-sidecar
 	systemctl start $proxy
 	until_ curl -s http://127.0.0.1:8080/
 	ask "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" | cmp - /etc/os-release
@@ -118,6 +127,18 @@ systemctl stop doorward-gateway
 sed s,/usr/bin,/usr/local/bin, /usr/lib/systemd/system/doorward-gateway.service >/etc/systemd/system/doorward-gateway.service
 dpkg -i same.deb 2>&1 | grep '/etc/systemd/system/doorward-gateway.service hides .*starts /usr/local/bin/doorward gateway'
 rm /etc/systemd/system/doorward-gateway.service
+
+# An upgrade stops the socket that release 0.21 had for versitygw, whose clients would hang.
+unit=/usr/lib/systemd/system/doorward-versitygw.socket
+sed 's/sidecar.sock/versitygw.sock/; s/Name=sidecar/Name=versitygw\nService=doorward-sidecar.service/' /usr/lib/systemd/system/doorward-sidecar.socket >$unit
+systemctl stop doorward-sidecar
+systemctl enable --now doorward-versitygw.socket
+systemctl start doorward-sidecar
+rm $unit
+dpkg -i same.deb 2>&1 | grep 'put a gateway in front'
+refused systemctl is-active doorward-versitygw.socket
+test -z "$(find /etc/systemd /run/doorward -name '*versitygw*')"
+doorward status --ready --wait 60s
 
 # An upgrade refuses no S3 request, and the store answers soon after. The restore has emptied the
 # sidecar's key cache, and it fetches the root user's key only on demand, from a store that is up.
@@ -190,7 +211,7 @@ systemctl start doorward
 doorward user list
 
 # doorward setup takes over this host, which was set up by hand, only after a confirmation.
-setup='doorward setup --backend http://127.0.0.1:7070'
+setup='doorward setup --backend http://127.0.0.1:7071'
 systemctl start doorward-sidecar
 systemctl enable doorward-gateway
 refused $setup 2>said

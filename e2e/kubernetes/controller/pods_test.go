@@ -116,7 +116,7 @@ func (r *release) write(path, text string) {
 	}
 }
 
-// serveS3 starts versitygw with a sidecar, at the address that pods get.
+// serveS3 starts a sidecar, and a gateway in front of versitygw at the address that pods get.
 func (r *release) serveS3() {
 	r.Helper()
 	file := func(name string) string { return filepath.Join(r.dir, name) }
@@ -125,11 +125,16 @@ func (r *release) serveS3() {
 	}
 	start(r.T, program(r.T, "doorward"), []string{
 		"sidecar", "--nodes", "localhost:8471", "--certificate", file("s3/tls.crt"), "--key", file("s3/tls.key"), "--authority", file("s3/ca.crt"),
-		"--state", file("sidecar"), "--socket", "", "--versitygw-socket", "/run/versitygw.sock",
+		"--state", file("sidecar"), "--socket", "/run/sidecar.sock",
 	})
-	eventually(r.T, func() error { _, err := os.Stat("/run/versitygw.sock"); return err })
+	eventually(r.T, func() error { _, err := os.Stat("/run/sidecar.sock"); return err })
 	r.write(file("objects/empty"), "")
-	start(r.T, program(r.T, "versitygw"), []string{"--port", ":7070", "--iam-standalone-endpoint", "/run/versitygw.sock", "posix", file("objects")}, "ROOT_ACCESS_KEY=nobody", "ROOT_SECRET_KEY=something-random")
+	start(r.T, program(r.T, "versitygw"), []string{"--port", "127.0.0.1:7071", "posix", file("objects")}, "ROOT_ACCESS_KEY=nobody", "ROOT_SECRET_KEY=something-random")
+	r.write(file("backend.key"), "nobody:something-random")
+	start(r.T, program(r.T, "doorward"), []string{
+		"gateway", "--sidecar-socket", "/run/sidecar.sock", "--state", file("gateway"), "--listen", ":7070", "--http", "",
+		"--backend", "http://127.0.0.1:7071", "--backend-key-file", file("backend.key"),
+	})
 	eventually(r.T, func() error {
 		conn, err := net.Dial("tcp", "127.0.0.1:7070")
 		if err == nil {

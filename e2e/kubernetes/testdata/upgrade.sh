@@ -10,8 +10,14 @@ install_and_upgrade() {
 	block install 3
 	s3 s3 cp ca.crt s3://photos/a
 	ready
-	# Without the earlier values, only the cluster shows which server it has.
-	helm upgrade doorward deploy/helm/doorward --namespace $namespace --reset-values --set $image=test >/dev/null
+	helm_upgrade=(helm upgrade doorward deploy/helm/doorward --namespace $namespace --set $image=test)
+	if [ $namespace = rescue ]; then
+		has 'set s3.server=versitygw' "${helm_upgrade[@]}" --reset-values
+		has 'save the bucket policies' "${helm_upgrade[@]}" --reset-then-reuse-values
+		"${helm_upgrade[@]}" --reset-then-reuse-values --set s3.behindGateway=true >/dev/null
+	else
+		"${helm_upgrade[@]}" --reset-values >/dev/null
+	fi
 	ready
 	await eval 's3 s3 cp s3://photos/a - | cmp - ca.crt'
 	await has 'cluster version 19' doorward cluster status

@@ -142,7 +142,7 @@ func startReleasedSidecar(t *testing.T, program, address string) (readLog func()
 	if err != nil {
 		t.Fatal(err)
 	}
-	sidecar := exec.CommandContext(t.Context(), program, "sidecar", "--nodes", address, "--plain", "--state", "state", "--socket", "s.sock", "--http", "127.0.0.1:0", "--versitygw-socket", "v.sock")
+	sidecar := exec.CommandContext(t.Context(), program, "sidecar", "--nodes", address, "--plain", "--state", "state", "--socket", "s.sock", "--http", "127.0.0.1:0")
 	sidecar.Dir, sidecar.Stderr = dir, log
 	if err := sidecar.Start(); err != nil {
 		t.Fatal(err)

@@ -47,7 +47,7 @@ func TestNoInterfaceTakesForEncryptedWhatTheServerMayNot(t *testing.T) {
 		c := &matrix.Case{Who: as, Method: "PUT", Target: "/unrecorded/a" + tt.query, Bucket: "unrecorded", Headers: tt.headers, Remote: netip.MustParseAddr("192.0.2.1")}
 		for _, i := range all {
 			switch i.Name {
-			case "versitygw", "MinIO", "RustFS", "a server that verifies on the socket", // say themselves what they take it for
+			case "MinIO", "RustFS", "a server that verifies on the socket", // say themselves what they take it for
 				"Keystone behind nginx": // which is asked by itself
 				continue
 			}

@@ -31,21 +31,19 @@ import (
 	"github.com/doorward/doorward/sidecar/frontend"
 	"github.com/doorward/doorward/sidecar/internal/matrix"
 	"github.com/doorward/doorward/sidecar/protocol"
-	"github.com/doorward/doorward/sidecar/versitygw"
 )
 
 // Condition keys that some interfaces are not told.
 var (
 	storedTags  = []string{"s3:ExistingObjectTag"}
 	behindProxy = append([]string{"s3:TlsVersion"}, storedTags...)
-	ofGateways  = append([]string{"s3:authType", "s3:signatureAge", "s3:x-amz-content-sha256", "s3:x-amz-storage-class"}, behindProxy...)
 	ofWebhooks  = append([]string{"s3:x-amz-acl", "s3:signatureAge", "s3:x-amz-content-sha256", "s3:x-amz-storage-class"}, behindProxy...)
 )
 
 // interfaces are the ways to ask the sidecar of a world.
 func interfaces(t *testing.T, w *matrix.World) []*matrix.Interface {
 	asker, embedded := socket(t, w), embedded(t, w)
-	doors := frontend.New(frontend.Config{MinIOToken: "token"}, w.Sidecar)
+	doors := frontend.New(frontend.Config{Proxy: &frontend.Nginx, MinIOToken: "token"}, w.Sidecar)
 	list := []*matrix.Interface{
 		{Name: "the process of a server", Allows: func(c *matrix.Case) (bool, string) { return inside(w.Sidecar, c) }},
 		{Name: "a program with embed.Open", Allows: func(c *matrix.Case) (bool, string) { return inside(embedded, c) }},
@@ -68,9 +66,6 @@ func interfaces(t *testing.T, w *matrix.World) []*matrix.Interface {
 			return err == nil && answers[1].Decision == protocol.Allow, answers[1].Message + fmt.Sprint(err)
 		}},
 		{Name: "a server that verifies on the socket", Asks: attested, Allows: func(c *matrix.Case) (bool, string) { return verified(t, asker, c, needs(c)) }},
-		{Name: "versitygw", Blind: ofGateways, Asks: signed, Allows: func(c *matrix.Case) (bool, string) {
-			return versity(t, versitygw.New(versitygw.Config{}, w.Sidecar), c)
-		}},
 		{Name: "MinIO", Blind: ofWebhooks, Asks: longTerm, Allows: func(c *matrix.Case) (bool, string) { return webhook(t, doors, "/minio/authz", c) }},
 		{Name: "RustFS", Blind: ofWebhooks, Asks: longTerm, Allows: func(c *matrix.Case) (bool, string) { return webhook(t, doors, "/rustfs/authz", c) }},
 		{Name: "the gateway", Asks: private, Allows: func(c *matrix.Case) (bool, string) { return forwarded(t, w, c) }},
@@ -449,40 +444,6 @@ func proxied(doors http.Handler, p *frontend.Proxy, path string, c *matrix.Case)
 	answer := httptest.NewRecorder()
 	doors.ServeHTTP(answer, asked)
 	return answer.Code == http.StatusOK, answer.Body.String()
-}
-
-// versity asks as versitygw does and adds what it has itself: no bucket policy, and an ACL that lets nobody in.
-func versity(t *testing.T, h http.Handler, c *matrix.Case) (bool, string) {
-	r := c.Received()
-	condition := map[string][]string{"aws:SecureTransport": {fmt.Sprint(c.TLS != "")}, "aws:SourceIp": {c.Remote.String()}}
-	for _, p := range stated(r) {
-		if p.Name != "s3:x-amz-storage-class" && p.Value != "" {
-			condition[p.Name] = []string{p.Value}
-		}
-	}
-	for _, n := range needs(c) {
-		body, err := json.Marshal(map[string]any{
-			"accessKeyId": c.Who.AccessKeyID, "sessionToken": c.Who.Token, "actions": []string{n.Action.Name()}, "resources": []string{n.Resource}, "condition": condition, "region": matrix.Region,
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		asked := httptest.NewRequest(http.MethodPost, "/private/evaluate-policy", strings.NewReader(string(body)))
-		asked.Header.Set("X-Vgw-Private-Protocol", "1")
-		answer := httptest.NewRecorder()
-		h.ServeHTTP(answer, asked)
-		var said struct {
-			Decisions, SessionDecisions [][]string
-			HasSessionPolicy            bool
-		}
-		if err := json.Unmarshal(answer.Body.Bytes(), &said); err != nil {
-			t.Fatal(err)
-		}
-		if len(said.Decisions) != 1 || said.Decisions[0][0] != "allow" || said.HasSessionPolicy && said.SessionDecisions[0][0] != "allow" {
-			return false, answer.Body.String()
-		}
-	}
-	return true, ""
 }
 
 // webhook asks as MinIO and RustFS do, which name no versions of actions, and add the fields and parameters of the

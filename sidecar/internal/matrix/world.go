@@ -12,6 +12,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"mime/multipart"
 	"net/http"
@@ -89,6 +90,7 @@ func New(ctx context.Context, seed uint64, keys ...string) (*World, error) {
 // Config returns the sidecar's configuration.
 func Config() sidecar.Config {
 	config := sidecar.DefaultConfig()
+	config.Supports = slices.Collect(maps.Keys(s3.Groups))
 	config.Endpoints, config.Callers, config.Now = []string{Host}, 1<<10, func() time.Time { return Now }
 	return config
 }

@@ -3,7 +3,7 @@
 {{- $name := include "doorward.name" . }}
 {{- /* The job label of each app is the one that deploy/prometheus/alerts.yml and the dashboard expect. */}}
 {{- $jobs := dict }}
-{{- if .Values.s3.enabled }}{{ $_ := set $jobs (include "doorward.s3" .) (ternary "doorward-gateway" "doorward-sidecar" (not (not (include "doorward.s3HasGateway" .)))) }}{{ end }}
+{{- if .Values.s3.enabled }}{{ $_ := set $jobs (include "doorward.s3" .) "doorward-gateway" }}{{ end }}
 {{- if .Values.gateway.enabled }}{{ $_ := set $jobs (printf "%s-gateway" $name) "doorward-gateway" }}{{ end }}
 {{- if .Values.store.enabled }}
 apiVersion: monitoring.coreos.com/v1

@@ -1,20 +1,9 @@
-// Package middleware adds IAM and STS to an S3 server that is an [http.Handler]. It runs Doorward's gateway in the server's process.
-//
-// The handler receives only allowed requests, rebuilt in path style, with decoded bodies. They have the client's RemoteAddr,
-// Traceparent and Tracestate, and all context values except the route of an outer router. Follow three rules:
-//   - Replace an object only after reading its whole body without an error. A wrong signature or checksum fails the last read.
-//   - Implement or reject the core operations, which include CopyObject and UploadPartCopy, and those in [Config.Supports].
-//     HeadBucket, HeadObject, ListObjects, ListObjectsV2 and ListBuckets are required, because the middleware itself sends them.
-//   - Wrap the whole S3 router. The handler also receives the middleware's own reads, even for a denied request. Behind a router's
-//     Use, or around a single route, they reach the wrong operation, which can destroy data.
 package middleware
 
 import (
 	"cmp"
-	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"net/url"
@@ -46,39 +35,9 @@ type Config struct {
 	//   - folder-objects: an upload to a/ does not create or replace the object a
 	//   - exact-keys: a//b, x/../b, /b and b/ are different keys from a/b and b
 	Supports []string
-}
-
-// New returns a handler that passes allowed requests to next. Pass the handler to the HTTP server, or mount it at / in another
-// router. next must be the whole S3 router, never a single route. The handler logs to [slog.Default].
-//
-// Background tasks, such as status reports and measurements for quotas, stop when ctx is done. The handler continues to serve
-// requests, so that [http.Server.Shutdown] can finish them.
-func New(ctx context.Context, next http.Handler, config Config) (http.Handler, error) {
-	c, err := config.forGateway(next)
-	if err != nil {
-		return nil, err
-	}
-	d, err := newDecider(&config)
-	if err != nil {
-		return nil, err
-	}
-	status := d.attach(&c)
-	g, err := gateway.New(c)
-	if err != nil {
-		return nil, fmt.Errorf("middleware: Supports: %w; or %s, %s or %s", err, compat.ConditionalWrites, compat.ExactKeys, compat.FolderObjects)
-	}
-	go d.run(ctx, g, status)
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		defer reportLateUsage(ctx, g)
-		g.ServeHTTP(w, withClientInfo(r))
-	}), nil
-}
-
-// reportLateUsage sends one report of usage if the background task for that has stopped.
-func reportLateUsage(ctx context.Context, g *gateway.Gateway) {
-	if ctx.Err() != nil {
-		g.Report(ctx)
-	}
+	// Public, if set, has the routes that need no authorization, such as GET /healthz. A request that matches one of its patterns
+	// bypasses the gateway and the S3 handler.
+	Public *http.ServeMux
 }
 
 func (config *Config) forGateway(next http.Handler) (gateway.Config, error) {
