@@ -23,7 +23,7 @@ gateway: {enabled: true, backend: "http://minio.minio.svc:9000", backendSecret: 
 			}
 		}
 	}
-	if want := map[string]string{"doorward": "10.2.0.0/16", "doorward-gateway": "10.1.0.0/24,fd00::1"}; !maps.Equal(got, want) {
+	if want := map[string]string{"doorward": "10.2.0.0/16", "doorward-gateway": "10.1.0.0/24,fd00::1", "doorward-s3": "10.1.0.0/24,fd00::1"}; !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

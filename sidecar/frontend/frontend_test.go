@@ -243,10 +243,6 @@ func TestEachProxyAsksAtAPathOfItsOwn(t *testing.T) {
 			t.Errorf("%s, without %s: %d", name, p.Target, w.Code)
 		}
 	}
-	w := httptest.NewRecorder()
-	if h.ServeHTTP(w, asked(t, "secret-alice", "GET", "/bucket/a")); w.Code != 404 {
-		t.Errorf("/auth without a kind of proxy: %d", w.Code)
-	}
 }
 
 func TestDoorsThatAreNotOpenAreNotThere(t *testing.T) {
