@@ -32,7 +32,7 @@ func TestUnitsAreCleanForSystemd(t *testing.T) {
 		t.Fatal(err)
 	}
 	units, err := filepath.Glob("../../deploy/systemd/doorward*.[st][eoi]*")
-	if err != nil || len(units) != 10 {
+	if err != nil || len(units) != 9 {
 		t.Fatalf("units %v, %v", units, err)
 	}
 	dir := t.TempDir()

@@ -295,11 +295,11 @@ func TestAGatewayWithOneServerServesOnlyItsBuckets(t *testing.T) {
 	p.command(t, "bucket assign there 000000000000 --backend ceph")
 	olga := endpoint{front.url, p.createUser(t, "olga", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"*"}]}`).key}
 	wantObject(t, olga, "here", "here")
-	wantObject(t, olga, "there", "403")
-	wantObject(t, olga, "unrecorded", "403")
-	wantStatus(t, olga, request{method: "PUT", bucket: "here", key: "copy", header: pairs("X-Amz-Copy-Source", "there/list")}, 403, "")
+	wantObject(t, olga, "there", "503")
+	wantObject(t, olga, "unrecorded", "404")
+	wantStatus(t, olga, request{method: "PUT", bucket: "here", key: "copy", header: pairs("X-Amz-Copy-Source", "there/list")}, 400, "InvalidRequest")
 	p.command(t, "bucket freeze here")
-	wantStatus(t, olga, request{method: "DELETE", bucket: "here", key: "list"}, 403, "")
+	wantStatus(t, olga, request{method: "DELETE", bucket: "here", key: "list"}, 503, "SlowDown")
 	if _, err := os.Stat(filepath.Join(dir, "objects", "here", "list")); err != nil {
 		t.Error(err)
 	}

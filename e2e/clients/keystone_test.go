@@ -88,7 +88,9 @@ func createTenantWithBucket(t *testing.T, name string) sigv4.Credentials {
 		run.Env = []string{"HOME=" + t.TempDir(), "DOORWARD_ENDPOINT=" + inside.IAM, "AWS_ACCESS_KEY_ID=" + inside.root.AccessKey, "AWS_SECRET_ACCESS_KEY=" + inside.root.Secret}
 		run.Stderr = t.Output()
 		out, err := run.Output()
-		must(t, err)
+		if err != nil {
+			t.Fatal(err)
+		}
 		return out
 	}
 	command("account create " + name)
@@ -96,7 +98,10 @@ func createTenantWithBucket(t *testing.T, name string) sigv4.Credentials {
 	var user struct {
 		Key iam.AccessKeyID `json:"access_key_id"`
 	}
-	must(t, json.Unmarshal(command("user create ada --secret-key Tenant-Secret-1 --policy readwrite --account "+name), &user))
+	created := command("user create ada --secret-key Tenant-Secret-1 --policy readwrite --account " + name)
+	if err := json.Unmarshal(created, &user); err != nil {
+		t.Fatal(err)
+	}
 	return sigv4.Credentials{AccessKeyID: user.Key, Secret: "Tenant-Secret-1"}
 }
 

@@ -115,8 +115,12 @@ func TestTheServiceContinuesWhileOnePartHangs(t *testing.T) {
 		wait.Until(t, "another node leads", func() bool { return follower.isLeader() || s.nodes[2].isLeader() })
 		until(t, func() error { return assumeRole(follower) })
 	})
-	t.Run("a deleted name is not used", func(t *testing.T) {
-		s.dns.fail(t, dnsmessage.RCodeNameError)
+	t.Run("plain HTTP uses no cached address", func(t *testing.T) {
+		defer func(all []*hangHost) { s.gateways = all }(s.gateways)
+		s.gateways = nil
+		s.addGateway(t, "named", s.namedBackend)
+		s.awaitReads(t, "app", "")
+		s.dns.fail(t, dnsmessage.RCodeServerFailure)
 		s.awaitReads(t, "app", "ServiceUnavailable")
 	})
 	t.Run("a blocked log does not prevent an exit", func(t *testing.T) {

@@ -20,10 +20,13 @@ import (
 	"github.com/doorward/doorward/internal/freeport"
 )
 
-// hangSite is three nodes and two gateways before versitygw. They reach each other by name, and each has its own disk and log.
+// hangSite is three nodes and two gateways before versitygw. They reach the nodes' peer ports by name, and use plain HTTP only
+// with IP addresses. Each has its own disk and log.
 type hangSite struct {
 	dir, program string
 	dns          *nameServer
+	stores       []string // the URLs of the nodes
+	namedBackend string   // the URL of versitygw, with a host name
 	nodes        []*hangHost
 	gateways     []*hangHost
 	isElecting   atomic.Bool // the load pauses, because a transfer that fails under load blocks the next one for 30 seconds
@@ -61,9 +64,8 @@ func newHangSite(t *testing.T) *hangSite {
 			showLogs(t, s.dir)
 		}
 	})
-	var stores []string
 	for i := range 3 {
-		stores = append(stores, s.addNode(t, fmt.Sprint("node", i)))
+		s.stores = append(s.stores, s.addNode(t, fmt.Sprint("node", i)))
 	}
 	s.administer(t, "cluster", "wait", "--voters", "3", "--wait-timeout", "2m")
 	address, backend := reserve(t, "s3")
@@ -74,8 +76,9 @@ func newHangSite(t *testing.T) *hangSite {
 	awaitListening(t, "http://"+address)
 	must(t, os.WriteFile(s.path("backend.key"), []byte("server:server-secret-1"), 0o600))
 	for i := range 2 {
-		s.addGateway(t, fmt.Sprint("gateway", i), "http://"+backend, stores)
+		s.addGateway(t, fmt.Sprint("gateway", i), "http://"+address)
 	}
+	s.namedBackend = "http://" + backend
 	return s
 }
 
@@ -85,9 +88,9 @@ func (s *hangSite) newHost(t *testing.T, name, address string) *hangHost {
 	return &hangHost{name: name, url: "http://" + address, disk: mountVolume(t, s.path(name)), log: newLogPipe(t, s.path(name+".log"))}
 }
 
-// addNode returns the URL of the node's API, with its host name.
+// addNode returns the URL of the node's API.
 func (s *hangSite) addNode(t *testing.T, name string) string {
-	api, namedAPI := reserve(t, name)
+	api, _ := reserve(t, name)
 	peer, namedPeer := reserve(t, name)
 	h := s.newHost(t, name, api)
 	h.name = namedPeer
@@ -107,14 +110,14 @@ func (s *hangSite) addNode(t *testing.T, name string) string {
 		text, _ := os.ReadFile(s.path("root.json"))
 		return json.Unmarshal(text, &s.root)
 	})
-	return "http://" + namedAPI
+	return "http://" + api
 }
 
-func (s *hangSite) addGateway(t *testing.T, name, backend string, stores []string) {
+func (s *hangSite) addGateway(t *testing.T, name, backend string) {
 	address, _ := reserve(t, name)
 	h := s.newHost(t, name, address)
 	h.args = []string{"gateway", "--name", name, "--state", string(h.disk), "--listen", address, "--http", "", "--request-log", "-",
-		"--backend", backend, "--backend-key-file", s.path("backend.key"), "--store", strings.Join(stores, ","),
+		"--backend", backend, "--backend-key-file", s.path("backend.key"), "--store", strings.Join(s.stores, ","),
 		"--nodes", s.nodes[0].name, "--token-file", s.createToken(t, "gateway", name)}
 	s.gateways = append(s.gateways, h)
 	s.start(t, h)

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,9 +14,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
-
-	"github.com/doorward/doorward/bench/process"
-	"github.com/doorward/doorward/internal/freeport"
 )
 
 // tenant is an account that works through a gateway while its store goes through the nights. The gateway is never restarted.
@@ -27,35 +23,9 @@ type tenant struct {
 	buckets int    // how many names it has used
 }
 
-// startTenant starts a gateway with an S3 server of its own, and creates the account physics with the bucket lab.
+// startTenant creates the account physics with the bucket lab.
 func (n *nights) startTenant() {
 	n.t.Helper()
-	free, err := freeport.Addresses(3)
-	n.must(err)
-	in := func(name string) string { return filepath.Join(n.dir, name) }
-	run := func(name, ready string, env []string, program string, args ...string) {
-		p, err := process.Start(n.t.Context(), in(name+".log"), env, binary(n.t, program), args...)
-		n.must(err)
-		n.t.Cleanup(func() { _ = p.Stop() })
-		n.must(p.Until(n.t.Context(), func() error {
-			response, err := http.Get(ready)
-			if err == nil {
-				response.Body.Close()
-				if response.StatusCode != http.StatusOK {
-					err = fmt.Errorf("%s: %s", ready, response.Status)
-				}
-			}
-			return err
-		}))
-	}
-	n.must(os.Mkdir(in("backend"), 0o700))
-	n.must(os.Mkdir(in("attributes"), 0o700))
-	n.must(os.WriteFile(in("backend.key"), []byte("server:server-secret-1"), 0o600))
-	run("backend", "http://"+free[0]+"/healthz", []string{"ROOT_ACCESS_KEY=server", "ROOT_SECRET_KEY=server-secret-1"},
-		"versitygw", "--quiet", "--health", "/healthz", "--port", free[0], "posix", "--sidecar", in("attributes"), in("backend"))
-	run("gateway", "http://"+free[2]+"/readyz", nil, "doorward", "gateway", "--backend", "http://"+free[0], "--backend-key-file", in("backend.key"),
-		"--listen", free[1], "--http", free[2], "--store", n.API(2), "--sidecar-socket", in("sidecar.sock"))
-
 	created := n.doorward(0, "account", "create", "physics", "--output", "json")
 	field := func(name string) string {
 		found := regexp.MustCompile(`"` + name + `": "(.+)"`).FindStringSubmatch(created)
@@ -64,9 +34,9 @@ func (n *nights) startTenant() {
 		}
 		return found[1]
 	}
-	n.tenant = tenant{gateway: "http://" + free[1]}
+	n.tenant = tenant{gateway: n.S3}
 	n.tenant.Client = clientOf(n.tenant.gateway, field("access_key_id"), field("secret_access_key"))
-	_, err = n.tenant.CreateBucket(n.t.Context(), &s3.CreateBucketInput{Bucket: aws.String("lab")})
+	_, err := n.tenant.CreateBucket(n.t.Context(), &s3.CreateBucketInput{Bucket: aws.String("lab")})
 	n.must(err)
 }
 
@@ -128,7 +98,7 @@ func (n *nights) completeChecklist(node int, lost string, billed int) {
 // finishRecovery checks that the status and the gateway follow a recovery to its end.
 func (n *nights) finishRecovery(node int) {
 	n.t.Helper()
-	backend, operator := filepath.Join(n.dir, "backend"), clientOf(n.tenant.gateway, n.AccessKey, n.SecretKey)
+	backend, operator := filepath.Join(n.dir, "objects"), clientOf(n.tenant.gateway, n.AccessKey, n.SecretKey)
 	finish := func(buckets []string) (string, error) {
 		cmd := exec.CommandContext(n.t.Context(), binary(n.t, "doorward"), "cluster", "finish-recovery", "--endpoint", n.API(node))
 		cmd.Env = append(os.Environ(), "AWS_ACCESS_KEY_ID="+n.AccessKey, "AWS_SECRET_ACCESS_KEY="+n.SecretKey)

@@ -52,7 +52,9 @@ func newWorld(t *testing.T) *world {
 	w.Secret("alice", "secret-alice")
 	w.Write(iam.Change{User: w.alice}, iam.Change{AccessKey: &iam.AccessKey{ID: "alice", Owner: w.alice.Ref(), Status: iam.Active}})
 	var err error
-	if w.authorizer, err = sidecar.New(sidecar.DefaultConfig(), w.Store); err != nil {
+	config := sidecar.DefaultConfig()
+	config.Supports = []string{"tags", "logging", "replication"}
+	if w.authorizer, err = sidecar.New(config, w.Store); err != nil {
 		t.Fatal(err)
 	}
 	background(t, w.authorizer.Run)

@@ -131,9 +131,9 @@ rm /etc/systemd/system/doorward-gateway.service
 # An upgrade stops the socket that release 0.21 had for versitygw, whose clients would hang.
 unit=/usr/lib/systemd/system/doorward-versitygw.socket
 sed 's/sidecar.sock/versitygw.sock/; s/Name=sidecar/Name=versitygw\nService=doorward-sidecar.service/' /usr/lib/systemd/system/doorward-sidecar.socket >$unit
-systemctl stop doorward-sidecar
+systemctl stop doorward-sidecar.socket doorward-auth.socket doorward-sidecar
 systemctl enable --now doorward-versitygw.socket
-systemctl start doorward-sidecar
+systemctl start doorward-sidecar.socket doorward-auth.socket doorward-sidecar
 rm $unit
 dpkg -i same.deb 2>&1 | grep 'put a gateway in front'
 refused systemctl is-active doorward-versitygw.socket
