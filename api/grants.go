@@ -221,13 +221,20 @@ func addUser(c *call.Call, in *v1.NewUserWith) (*v1.WholeUser, error) {
 		return nil, err
 	}
 	name := user.Form["UserName"]
+	parameters := func(key, value string) minio.Parameters {
+		p := minio.Parameters{"UserName": name, key: value}
+		if in.Expires != nil {
+			p["Expires"] = in.Expires.At.ISO()
+		}
+		return p
+	}
 	for _, group := range in.Groups {
-		if err := l.IAM("AddUserToGroup", minio.Parameters{"GroupName": group, "UserName": name}); err != nil {
+		if err := l.IAM("AddUserToGroup", parameters("GroupName", group)); err != nil {
 			return nil, err
 		}
 	}
 	for _, arn := range in.Policies {
-		if err := l.IAM("AttachUserPolicy", minio.Parameters{"PolicyArn": string(arn), "UserName": name}); err != nil {
+		if err := l.IAM("AttachUserPolicy", parameters("PolicyArn", string(arn))); err != nil {
 			return nil, err
 		}
 	}

@@ -192,3 +192,6 @@ func (c *Config) setDefaults() {
 	}
 	c.Raft.Dir, c.Raft.Logger = c.Dir, c.Logger
 }
+
+// Now returns the time of [Config.Now].
+func (n *Node) Now() time.Time { return n.cfg.Now() }

@@ -6,6 +6,7 @@ import (
 	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/api/publicaccess"
 	"github.com/doorward/doorward/authz"
+	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -49,6 +50,28 @@ func (g *guard) bucket(e *effect.Effect) error {
 		}
 	}
 	return g.bucketPolicy(was, is, e.Aspect == effect.Named)
+}
+
+// bucketOfDependent returns the bucket of the link or the approvers that an effect deletes, and nil for any other effect.
+func (g *guard) bucketOfDependent(e *effect.Effect) *iam.Bucket {
+	was, name := &e.Record.Before, ""
+	link := was.ServiceAccount
+	if was.AccessKey != nil {
+		link, _ = g.View.ServiceAccount(was.AccessKey.ID)
+	}
+	switch {
+	case was.Approvers != nil:
+		name = was.Approvers.Bucket
+	case link != nil && link.IsLink():
+		name = policy.LinkedBucket(link.Policy)
+	}
+	if name == "" || !e.Record.Deletes() {
+		return nil
+	}
+	if b, recorded := g.View.Bucket(name); recorded {
+		return b
+	}
+	return &iam.Bucket{Name: name, Account: g.View.Store().Account}
 }
 
 // bucketChanges records which of the two parts of a stored bucket policy differ.

@@ -122,6 +122,8 @@ func (g *guard) authorize(e *effect.Effect) error {
 		return g.provisioned(e, rule)
 	case g.Basis.has(Directory) && g.isFromDirectory(e):
 		return nil
+	case g.Basis.has(DeleteBucket) && g.bucketOfDependent(e) != nil:
+		return g.need(g.onBucket("s3:DeleteBucket", g.bucketOfDependent(e)))
 	case g.isQuarantine(e):
 		return nil
 	case e.Record.Deletes() && g.isBeingDeleted(e.Subject.Account):

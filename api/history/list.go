@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -192,6 +193,7 @@ func List(c *call.Call) (*v1.History, error) {
 			listed := s.abridge(seen, about)
 			x.Effects, x.More = s.effectsOf(s.withUnrecordedBuckets(listed, x.Action == "Undo", !s.createsAnyBucket(&e)))
 			x.More += len(seen) - len(listed)
+			x.AccountNames = accountNames(seen)
 			answer.Changes = append(answer.Changes, x)
 		}
 	}
@@ -315,7 +317,36 @@ func (s *viewer) matchesFilters(e *iam.HistoryEntry, seen []iam.Changed, about s
 	for i := range seen {
 		names = append(names, recordName(&seen[i]))
 	}
-	return s.Matches(names...)
+	names = slices.AppendSeq(names, maps.Values(accountNames(seen)))
+	return s.Matches(names...) || matchesVerb(s.Form["search"], seen)
+}
+
+// matchesVerb reports whether a search such as "deleted" or "created user al" describes the change of a record.
+func matchesVerb(search string, seen []iam.Changed) bool {
+	verb, record, _ := strings.Cut(iam.Fold(search), " ")
+	return slices.ContainsFunc(seen, func(r iam.Changed) bool {
+		verbs := []string{"changed"}
+		switch {
+		case r.Was.Delete != nil:
+			verbs = []string{"created", "added"}
+		case r.Is.Delete != nil:
+			verbs = []string{"deleted", "removed"}
+		}
+		return slices.Contains(verbs, verb) && strings.Contains(iam.Fold(strings.Replace(recordName(&r), "/", " ", 1)), record)
+	})
+}
+
+// accountNames returns the names of the accounts among changed records, or nil if there are none.
+func accountNames(seen []iam.Changed) (names map[iam.AccountID]string) {
+	for i := range seen {
+		if a := cmp.Or(seen[i].Is.Account, seen[i].Was.Account); a != nil {
+			if names == nil {
+				names = map[iam.AccountID]string{}
+			}
+			names[a.ID] = a.Name
+		}
+	}
+	return names
 }
 
 // matchesID reports whether id identifies a change or the request that made it.

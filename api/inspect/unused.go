@@ -10,6 +10,7 @@ import (
 	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/policy"
+	"github.com/doorward/doorward/authz/summary"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -35,6 +36,10 @@ func ListUnused(c *call.Call) (*v1.Unused, error) {
 		return c.Matches(p.name) && (one == "" || iam.Fold(one) == iam.Fold(p.name) || one == string(p.arn))
 	}
 	found, people := []v1.UnusedPolicy{}, directoryPolicies(c)
+	placed := &placedUses{c: c, hasGap: true} // the summary cannot tell about a longer period
+	if days <= summary.RetentionDays {
+		placed = findPlacedUses(c)
+	}
 	blind := known.People == 0 || known.People > from
 	keep := func(p grant) bool {
 		if !wanted(&p) || people[p.arn] && blind && c.Form["policy"] == "" {
@@ -43,7 +48,7 @@ func ListUnused(c *call.Call) (*v1.Unused, error) {
 		if people[p.arn] {
 			p.ldapUsers = iam.PeopleWith(c.Caller.Account, p.arn)
 		}
-		x, some := findUnused(&p, &known, from)
+		x, some := findUnused(&p, &known, placed, from)
 		if people[p.arn] && blind {
 			x, some = v1.UnusedPolicy{Policy: p.name, ARN: p.arn, Actions: []v1.UnusedEntry{}, People: true}, true
 		}
@@ -136,7 +141,7 @@ func inlineGrants(c *call.Call, after string, yield func(grant) bool) {
 }
 
 // findUnused returns a policy's unused permissions. It reports false if the policy has no holders or was fully used.
-func findUnused(p *grant, known *nodeapi.LastUses, from iam.Day) (x v1.UnusedPolicy, some bool) {
+func findUnused(p *grant, known *nodeapi.LastUses, placed *placedUses, from iam.Day) (x v1.UnusedPolicy, some bool) {
 	document, err := policy.Parse([]byte(p.document), policy.Identity)
 	if err != nil {
 		return x, false
@@ -152,8 +157,8 @@ func findUnused(p *grant, known *nodeapi.LastUses, from iam.Day) (x v1.UnusedPol
 		x.Role = p.on.Name
 	}
 	used := func(by iam.Ref) {
-		for action, day := range known.Of(by) {
-			last[action] = max(last[action], day)
+		for action, use := range placed.narrow(by, known.Of(by), []*policy.Document{document}) {
+			last[action] = max(last[action], use.day)
 		}
 	}
 	seen := map[iam.Ref]bool{}

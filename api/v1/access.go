@@ -69,6 +69,8 @@ type Accessor struct {
 	Resource    string           `json:"resource,omitempty"`    // the object that a link opens, or the folder with a trailing slash
 	Access      map[string]Reach `json:"access"`                // by read, write, delete, list and administer, if a statement allows it
 	Sources     []Source         `json:"sources,omitempty"`     // all sources of the access, not only the deciding one
+	// OnlyPublic marks a principal whose only access is public access. With show=direct, such principals are omitted.
+	OnlyPublic bool `json:"only_public,omitempty"`
 
 	// With show=direct, a group has its first [MembersShown] active members and their number.
 	Members     []string `json:"members,omitempty"`
@@ -254,7 +256,12 @@ type Held struct {
 	By       iam.ARN `json:"by,omitempty"`
 	Via      string  `json:"via,omitempty"` // LDAP directory or identity provider, for access that a sign-in copies from a mapping
 	Expires  string  `json:"expires,omitempty"`
-	LastUsed string  `json:"last_used,omitempty"` // the day on which the holder, or a member of the group, used an action that this allows
+	LastUsed string  `json:"last_used,omitempty"` // the day on which the holder, or a member of the group, used this access
+
+	// BucketUnknown is set if only the action of that use is known. It may have been on resources that this does not cover.
+	BucketUnknown bool `json:"bucket_unknown,omitempty"`
+	// UsedElsewhere is set if its actions were used in the last 90 days, but only on other resources. Earlier use is unknown.
+	UsedElsewhere bool `json:"used_elsewhere,omitempty"`
 }
 
 // Review is a page of an access review.

@@ -29,6 +29,9 @@ type PastChange struct {
 	Request string   `json:"request,omitempty"` // id of the call, which may have made more changes
 	Effects []Effect `json:"effects"`
 	More    int      `json:"more,omitempty"` // effects that are not listed
+
+	// AccountNames has the names of the accounts whose records it changed, by their IDs.
+	AccountNames map[iam.AccountID]string `json:"account_names,omitempty"`
 }
 
 // Effect is one effect of a change.

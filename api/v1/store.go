@@ -12,7 +12,7 @@ var (
 	GetSettings = Call[None, Settings]{route("GET /v1/settings", "doorward:GetSettings",
 		"show the [settings of the store](settings.md#store)")}
 	UpdateSettings = Call[Settings, Settings]{route("PATCH /v1/settings", "doorward:UpdateSettings",
-		"change the settings of the store")}
+		"change the settings of the store. With `dry_run=true`, nothing is changed, but the warnings report how many keys a `key_max_age` would stop", DryRun)}
 	ListSidecars = Call[None, Sidecars]{route("GET /v1/sidecars", "doorward:ListSidecars",
 		"list the sidecars with lag, staleness and load")}
 	ReadAudit = Call[None, AuditLog]{route("GET /v1/audit", "doorward:ReadAudit",

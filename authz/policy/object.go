@@ -31,3 +31,13 @@ func LinkedBy(document string) (path string, ok bool) {
 	}
 	return strings.CutPrefix(text.String(), bucketARN)
 }
+
+// LinkedBucket returns the bucket of the path that [LinkedBy] returns, or "" if there is no such path.
+func LinkedBucket(document string) string {
+	path, ok := LinkedBy(document)
+	if !ok {
+		return ""
+	}
+	bucket, _, _ := strings.Cut(path, "/")
+	return bucket
+}

@@ -1,0 +1,61 @@
+package bucket
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/authz/policy"
+	"github.com/doorward/doorward/authz/s3"
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
+)
+
+// maxDependents is the number of links and approvers that one log entry deletes.
+const maxDependents = 250
+
+// deleteDependents deletes the links and approvers of a bucket that a gateway has deleted, so that they do not apply to a new bucket
+// with the same name. It precedes the deletion of the record, whose policy may be what allows the call. Grants remain, because scripts
+// recreate buckets.
+func deleteDependents(c *call.Call, asked *s3.Result) error {
+	if state := c.HTTP.Header.Get(stateHeader); state != "deleted" && state != "missing" || !isWitnessed(c) {
+		return nil
+	}
+	for {
+		err := c.ProposeAsSeen(func() (iam.Command, error) {
+			b := BucketNamed(c, asked.Bucket)
+			deletions := listDependents(c.View, &b.Bucket)
+			if len(deletions) == 0 || authorizeCall(c, asked, b) != nil || checkDeletion(c, b) != nil {
+				return nil, ErrNoChange // the next step reports a denial
+			}
+			return iam.Batch{Commands: deletions}, nil
+		})
+		switch {
+		case errors.Is(err, ErrNoChange):
+			return nil
+		case errors.Is(err, &iam.Error{Code: iam.NoSuchEntity}): // a link was deleted concurrently
+			err = c.Pin(true)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// listDependents returns the commands that delete the first links and approvers of a bucket. A link can belong to any account.
+func listDependents(v *state.View, b *iam.Bucket) (deletions []iam.Command) {
+	for a := range v.ApproversIn(b.Account, b.Name) {
+		if a.Bucket == b.Name && len(deletions) < maxDependents {
+			deletions = append(deletions, iam.PutApprovers{Approvers: iam.Approvers{Account: a.Account, Bucket: a.Bucket, Prefix: a.Prefix}})
+		}
+	}
+	for s := range v.ServiceAccounts("") {
+		if len(deletions) == maxDependents {
+			break
+		}
+		if s.IsLink() && strings.Contains(s.Policy, b.Name) && policy.LinkedBucket(s.Policy) == b.Name {
+			deletions = append(deletions, iam.DeleteServiceAccount{ServiceAccount: s.Ref()})
+		}
+	}
+	return deletions
+}
