@@ -2,10 +2,14 @@
 
 import { credentials, digest, encode, escape, sign } from "./sign.js";
 
+// rewordQuota replaces IAM's name of a quota, such as UsersPerAccount, by words.
+const rewordQuota = (text) => text?.replace(/Cannot exceed quota for (\w+): (\d+)\.?/,
+  (_, quota, most) => `The limit for ${quota.replace(/\B[A-Z](?=[a-z])/g, " $&").toLowerCase()} is ${most}.`);
+
 // Refusal is an answer that says no, in the server's own words.
 export class Refusal extends Error {
   constructor(code, message) {
-    super(message || code);
+    super(rewordQuota(message || code));
     this.code = code;
   }
 }

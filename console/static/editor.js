@@ -62,8 +62,8 @@ const difference = ({ verdict, wider, narrower }) => [
   wider && example("The policy allows more", wider), narrower && example("The policy allows less", narrower),
 ].filter(Boolean);
 
-const example = (meaning, { action, resource, context, old, new: now }) => element("p", { class: "change" }, element("strong", {}, meaning + ": "),
-  code(action), " on ", code(resource), Object.entries(context).map(([key, values]) => [" with ", code(`${key}=${values.join(",")}`)]),
+const example = (meaning, { action, resource, principal, anonymous, context, old, new: now }) => element("p", { class: "change" }, element("strong", {}, meaning + ": "),
+  code(action), " on ", code(resource), anonymous ? " by an anonymous caller" : principal && [" by ", code(principal)], Object.entries(context).map(([key, values]) => [" with ", code(`${key}=${values.join(",")}`)]),
   ` was ${old} and becomes ${now}.`);
 
 const lineHeight = 19.5; // of the text, in pixels, as style.css has it

@@ -4,6 +4,7 @@ import { enter, may, v1, who } from "./api.js";
 import { mayLeave } from "./form.js";
 import { helpLink } from "./help.js";
 import { face, icon } from "./icons.js";
+import { poll } from "./poll.js";
 import { search } from "./search.js";
 import { button, element, keep, refresh, tabBar } from "./view.js";
 import { indicator, readHealth } from "./components/health.js";
@@ -62,10 +63,11 @@ export function count(pending) {
   }
 }
 
-// look asks how the store is, once a minute at most and only as long as somebody goes from page to page.
+// look reads the health and the number of access requests, at most every few seconds.
 async function look() {
+  if (!who) return;
   if (!may("doorward:DescribeCluster")) indicator.replaceChildren();
-  if (Date.now() - look.last < 60000 && look.of === who) return;
+  if (Date.now() - look.last < 20000 && look.of === who) return;
   look.last = Date.now();
   look.of = who;
   v1("GET", ["access-requests"], { parameters: { show: "pending" } }).then(({ pending }) => count(pending), () => count(0));
@@ -73,6 +75,7 @@ async function look() {
   await readHealth().catch(() => {}); // the indicator shows the failure
 }
 look.last = 0;
+poll(side, 30, () => { look.last = 0; return look(); });
 
 // The search opens from everywhere but fields.
 addEventListener("keydown", (event) => {

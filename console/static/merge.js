@@ -30,8 +30,32 @@ class Cursor {
   }
 }
 
+const maxEffects = 200; // as the store lists for one change
+
 /**
- * Yields an entry for each change, with its call, and an entry for each call without a change.
+ * Merges the changes of one request into one.
+ * @param {any[]} changes newest first
+ */
+export function mergeChanges(changes) {
+  if (changes.length < 2) return changes[0];
+  const effects = [...changes].reverse().flatMap((change) => change.effects);
+  const omitted = changes.reduce((sum, { more = 0 }) => sum + more, Math.max(0, effects.length - maxEffects));
+  const names = Object.assign({}, ...changes.map((change) => change.account_names));
+  return { ...changes[0], effects: effects.slice(0, maxEffects), more: omitted || undefined, account_names: names };
+}
+
+/**
+ * Consumes the next change and the adjacent changes of the same request.
+ * @param {Cursor} changes
+ */
+async function takeRequest(changes) {
+  const taken = [changes.unread.shift()], { request } = taken[0];
+  while (request && (await changes.peek())?.request === request) taken.push(changes.unread.shift());
+  return mergeChanges(taken);
+}
+
+/**
+ * Yields an entry for the changes of each request, with its call, and an entry for each call without a change.
  * @param {AsyncIterator<any[]> | Iterator<any[]>} callPages
  * @param {AsyncIterator<any[]> | Iterator<any[]>} changePages
  * @returns {AsyncGenerator<Entry>}
@@ -44,7 +68,7 @@ export async function* mergeLogs(callPages, changePages) {
     if (change && !(Date.parse(call?.time) > Date.parse(change.time))) {
       const cause = callOf.get(change.request) || calls.findUnread(change.request);
       if (change.request) callOf.set(change.request, cause);
-      yield { call: cause, change: changes.unread.shift() };
+      yield { call: cause, change: await takeRequest(changes) };
     } else if (call) {
       calls.unread.shift();
       const hasChange = call.outcome === "ok" && (callOf.has(call.request) || changes.findUnread(call.request));

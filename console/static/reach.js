@@ -49,17 +49,25 @@ const explain = async (way, { example, action }, place, whose) => {
 
 const until = (source) => source.expires && [", until ", when(source.expires)];
 
-// origin says in a line what gives somebody access.
-export function origin(sources = []) {
+// groupAlike returns the grants among sources, grouped by their places and expiration.
+function groupAlike(sources) {
   const alike = new Map();
   for (const source of sources.filter(({ grant }) => grant)) {
     const key = JSON.stringify([source.places, source.expires]);
     alike.set(key, [...(alike.get(key) || []), source]);
   }
-  const given = [...alike.values()].map((some) => {
-    const [{ places }] = some, where = places ? `only ${listed(places, 3)}` : "granted directly", whole = alike.size > 1 ? `${names(some.flatMap(({ access }) => access))}: ${where}` : where;
-    return [whole[0].toUpperCase() + whole.slice(1), until(some[0])];
-  });
+  return [...alike.values()];
+}
+
+function describeAlike(some, namesAccess) {
+  const [{ places }] = some, where = places ? `only ${listed(places, 3)}` : "granted directly";
+  const whole = namesAccess ? `${names(some.flatMap(({ access }) => access))}: ${where}` : where;
+  return [whole[0].toUpperCase() + whole.slice(1), until(some[0])];
+}
+
+// origin says in a line what gives somebody access.
+export function origin(sources = []) {
+  const given = groupAlike(sources).map((some, _, alike) => describeAlike(some, alike.length > 1));
   const rest = sources.filter(({ grant }) => !grant).map((source) => [{
     policy: () => ["Policy ", link(source.what, "policies", source.arn)], "inline policy": () => `Policy ${source.what}`, group: () => ["Group ", link(source.what, "groups", source.what)],
     role: () => ["Role ", link(source.what, "roles", source.what)], user: () => ["Permissions of ", link(source.what, "users", source.what)], "bucket policy": () => "Bucket policy",
@@ -67,7 +75,7 @@ export function origin(sources = []) {
   return [...given, ...rest].flatMap((part, i) => (i ? ["; ", part] : [part]));
 }
 
-const through = (sources) => listed([...new Set(sources.map(({ has, what }) => ({ group: `the group ${what}`, role: `the role ${what}`, "bucket policy": "the bucket policy" }[has] || `the policy ${what}`)))]);
+const through = (sources) => listed([...new Set(sources.map(({ has, what, grant, places }) => (grant && `the grant for ${places ? listed(places, 3) : "the whole bucket"}` || { group: `the group ${what}`, role: `the role ${what}`, "bucket policy": "the bucket policy" }[has] || `the policy ${what}`)))]);
 
 // now asks what somebody may do with a bucket at this moment.
 const now = async (kind, name, bucket) =>
@@ -78,24 +86,44 @@ const noun = { user: "User", group: "Group", role: "Role" };
 // takeAway ends what somebody was given for a bucket. What comes from elsewhere is named before, can end with it where that is a group, and is named
 // again afterwards as the store sees it then.
 export function takeAway(kind, name, bucket, sources, again) {
-  const grants = sources.filter(({ grant }) => grant), rest = sources.filter(({ grant }) => !grant), groups = might("iam:RemoveUserFromGroup") ? rest.filter(({ has }) => has === "group") : [];
-  const stays = names(rest.flatMap(({ access = [] }) => access)), own = (PolicyName) => ({ [noun[kind] + "Name"]: name, PolicyName });
-  const left = rest.length ? `${name} can still ${stays || "list files"} through ${through(rest)}.` : "";
-  const changes = (box) => [
-    ...grants.map(({ what }) => ({ action: `Delete${noun[kind]}Policy`, parameters: own(what) })),
-    ...[...box.querySelectorAll("[name=groups]:checked")]
-      .map(({ value }) => ({ action: "RemoveUserFromGroup", parameters: { GroupName: value, UserName: name } })),
-  ];
+  const rest = sources.filter(({ grant }) => !grant), groups = might("iam:RemoveUserFromGroup") ? rest.filter(({ has }) => has === "group") : [];
+  const alike = groupAlike(sources), own = (PolicyName) => ({ [noun[kind] + "Name"]: name, PolicyName });
+  const request = ({ grants: chosen = Object.keys(alike), groups: out = [] }) => {
+    const grants = chosen.flatMap((i) => alike[i]);
+    return { grants, out, kept: sources.filter((source) => !grants.includes(source) && !(source.has === "group" && out.includes(source.what))) };
+  };
+  const sentence = ({ grants, out, kept }) => {
+    if (!grants.length && !out.length) return "Choose what to revoke.";
+    if (!kept.length) return `${name} loses access to the bucket immediately. This also applies to the service accounts and links of ${name}.`;
+    const stays = names(kept.flatMap(({ access = [] }) => access)) || "list files";
+    return `${name} can still ${stays} through ${through(kept)}.`;
+  };
+  const changes = (box) => {
+    const checked = (field) => (box.querySelector(`[name=${field}]`) ? [...box.querySelectorAll(`[name=${field}]:checked`)].map(({ value }) => value) : undefined);
+    const { grants, out } = request({ grants: checked("grants"), groups: checked("groups") });
+    return [
+      ...grants.map(({ what }) => ({ action: `Delete${noun[kind]}Policy`, parameters: own(what) })),
+      ...out.map((GroupName) => ({ action: "RemoveUserFromGroup", parameters: { GroupName, UserName: name } })),
+    ];
+  };
+  const membership = ({ what }) => [what, `Remove ${name} from the group ${what}, which revokes all permissions of that group`, !alike.length && groups.length === 1];
   return dialog({
-    title: `Revoke access to ${bucket} from ${name}?`, danger: true, verb: "Revoke", again,
-    text: [left ? `${grants.length ? "Direct grants are revoked. " : ""}${left}` : `${name} loses access to the bucket immediately. This also applies to the service accounts and links of ${name}.`,
-      rest.some(({ has }) => has === "policy") && element("p", {}, "To change or detach a policy, open the page ", link("of " + name, kind + "s", name), ", then Policy details."),
+    title: `Revoke access to ${bucket} from ${name}?`, danger: true, verb: "Revoke", again, request, sentence,
+    text: [rest.some(({ has }) => has === "policy") && element("p", {}, "To change or detach a policy, open the page ", link("of " + name, kind + "s", name), ", then Policy details."),
       replayOf(changes)].filter(Boolean),
-    fields: groups.length ? [{ name: "groups", label: "Group memberships", required: !grants.length, checked: !grants.length && groups.length === 1, boxes: groups.map(({ what }) => [what, `Remove ${name} from the group ${what}, which revokes all permissions of that group`]) }] : [],
-    run: async ({ groups: out = [] }) => {
-      if (!grants.length && !out.length) throw new Error(`${name} has no direct grant. ${left}`);
+    fields: [
+      alike.length > 1 && { name: "grants", label: "Grants", boxes: alike.map((some, i) => [String(i), element("span", {}, describeAlike(some, true)), true]) },
+      groups.length > 0 && { name: "groups", label: "Group memberships", boxes: groups.map(membership) },
+    ].filter(Boolean),
+    run: async ({ grants, out, kept }) => {
+      if (!grants.length && !out.length) throw new Error("Nothing is selected.");
       const texts = await Promise.all(grants.filter(() => might(`iam:Get${noun[kind]}Policy`)).map(async ({ what }) => [what, decodeURIComponent((await query(`Get${noun[kind]}Policy`, own(what))).PolicyDocument)]));
-      if (grants.length) await v1("DELETE", ["grants"], { parameters: { [kind]: name, bucket } });
+      if (kept.some(({ grant }) => grant)) {
+        // Deleting a grant also deletes an approved access request for the same access.
+        for (const { what } of grants) await query(`Delete${noun[kind]}Policy`, own(what)).catch((error) => error.code === "NoSuchEntity" || Promise.reject(error));
+      } else if (grants.length) {
+        await v1("DELETE", ["grants"], { parameters: { [kind]: name, bucket } });
+      }
       for (const GroupName of out) await query("RemoveUserFromGroup", { GroupName, UserName: name });
       const has = may("iam:SimulatePrincipalPolicy") && await now(kind, name, bucket), still = has && said(has.access);
       return { texts, out, told: !has ? `${name} can no longer access ${bucket}.` : still === "nothing" ? `${name} can no longer read or change anything in ${bucket}.` : `${name} can still ${still}, through ${through(has.sources || [])}.` };

@@ -9,6 +9,7 @@ const fewest = 10; // records that nobody changes for good without typing how ma
 // selection has a box for each record that is shown, and does actions to those that are chosen, shown or not. An action is not
 // offered for records that it spares alone; beside others, it says the reason and leaves them out. Before one that is final, save
 // puts the records into a file. An action with open has its own dialog; one with single needs exactly one record; describe returns its text.
+// Records for which last is true are changed after all others, because they may take the caller's permissions away.
 export function selection(name, actions, everything, again, save) {
   const picked = new Set(), boxes = new Map(), bar = element("div", { class: "selection", hidden: true }); // until something is chosen
   const count = element("span", { role: "status" }), verbs = element("span", { class: "buttons", hidden: true });
@@ -43,24 +44,25 @@ export function selection(name, actions, everything, again, save) {
 
 // many asks once and then does an action to each record, a few at a time, until the dialog is closed. An action of many steps asks between
 // them whether to go on. What failed is told by name.
-const many = ({ verb, text, fields, danger, final, run, spares = () => false, reason, change }, selected, name, again, save) => {
+const many = ({ verb, text, fields, danger, final, run, spares = () => false, last = () => false, reason, change, typed }, selected, name, again, save) => {
   const records = selected.filter((record) => !spares(record)), spared = selected.filter(spares), total = number(records.length);
   return dialog({
-    title: `${verb}: ${total} selected`, fields, verb, danger, again, done: "Done.", typed: final && records.length >= fewest && total,
+    title: `${verb}: ${total} selected`, fields, verb, danger, again, done: "Done.", typed: typed || final && records.length >= fewest && total,
     text: [some(records.map(name)), text, spared.length > 0 && `${number(spared.length)} more skipped, because ${reason}: ${some(spared.map(name))}.`,
+      records.some(last) && element("p", { class: "warning" }, "The selection includes your own permissions."),
       change && replayOf(records.map(change)),
       final && save && element("div", { class: "buttons" }, button("Export the selection first", () => save(records)))].filter(Boolean),
     run: async (given, progress) => {
-      const waiting = [...records], failed = [];
+      const failed = [];
       let finished = 0;
       const going = () => progress(`${number(finished)} of ${total}`);
-      const work = async () => {
+      const work = async (waiting) => {
         while (waiting.length && going()) {
           const record = waiting.shift();
           await run(record, given, going).then(() => finished++, (error) => failed.push(`${name(record)}: ${error.message}`));
         }
       };
-      await Promise.all(Array.from({ length: 6 }, work));
+      for (const waiting of [records.filter((record) => !last(record)), records.filter(last)]) await Promise.all(Array.from({ length: 6 }, () => work(waiting)));
       if (finished === records.length) return;
       again();
       if (!going()) tell(`Stopped: ${number(finished)} of ${total} are done.`);

@@ -20,6 +20,17 @@ export function byDay(month, rows) {
   return [...sums].map(([day, sum]) => ({ day, ...sum }));
 }
 
+// byPrincipal has the sums of each principal, with the most bytes first.
+export function byPrincipal(rows) {
+  const sums = new Map();
+  for (const { principal = "", ...row } of rows) {
+    if (!sums.has(principal)) sums.set(principal, { principal, ...none() });
+    add(sums.get(principal), row);
+  }
+  const bytes = (sum) => sum.received_bytes + sum.sent_bytes;
+  return [...sums.values()].sort((a, b) => bytes(b) - bytes(a) || b.requests - a.requests);
+}
+
 // lines are the rows as doorward usage --output csv has them.
 export const titles = ["TIME", "ACCOUNT", "BUCKET", "PRINCIPAL", "KIND", "REQUESTS", "SUCCESSES", "RECEIVED BYTES", "SENT BYTES", "STORED BYTES", "BYTE-DAYS"];
 export const lines = (rows) => rows.map((row) => [row.time, row.account, row.bucket || "", row.principal || "", row.kind, ...counts.map((name) => row[name]), row.stored_bytes ?? "", row.byte_days ?? ""]);

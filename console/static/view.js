@@ -2,6 +2,7 @@
 
 import { many, number } from "./amounts.js";
 import { face, icon } from "./icons.js";
+import { encode } from "./sign.js";
 
 export * from "./amounts.js";
 
@@ -43,6 +44,13 @@ export const go = (...path) => { location.hash = address(path); };
 
 // keep has the address say what the page shows, for whoever reloads it or comes back.
 export const keep = (...path) => history.replaceState(history.state, "", address(path));
+
+// filters are the parameters that the address has after the page, as in #/keys?search=anna. keepFilters changes some of them.
+export const filters = () => new URLSearchParams(location.hash.split("?")[1]);
+export function keepFilters(changed) {
+  const query = encode({ ...Object.fromEntries(filters()), ...changed });
+  history.replaceState(history.state, "", location.hash.split("?")[0] + (query && "?" + query));
+}
 
 // refresh shows the page again, for another account. Dialogs are closed.
 export const refresh = () => dispatchEvent(new Event("hashchange"));
@@ -89,6 +97,11 @@ export const menu = (name, ...held) => {
   made.lastChild.addEventListener("click", () => { made.open = false; made.firstChild.focus(); }, true);
   const outside = ({ target }) => { if (!made.contains(target)) made.open = false; };
   made.addEventListener("toggle", () => (made.open ? document.addEventListener("click", outside) : document.removeEventListener("click", outside)));
+  made.addEventListener("toggle", () => {
+    const { style } = made.lastChild;
+    style.translate = "";
+    style.translate = `${Math.max(0, 8 - made.lastChild.getBoundingClientRect().left)}px`; // it opens to the left of its button
+  });
   made.addEventListener("keydown", (event) => { if (event.key === "Escape" && made.open) { made.open = false; made.firstChild.focus(); } });
   return made;
 };
@@ -131,14 +144,16 @@ export const renew = () => document.querySelectorAll("main > section, main > .pa
 export function section(heading, load, ...tools) {
   const body = element("div", {}, note("Loading…"));
   let turn = 0;
-  const again = async () => {
+  const again = async (isQuiet) => {
     const mine = ++turn;
-    body.setAttribute("aria-busy", "true");
+    if (isQuiet !== true) body.setAttribute("aria-busy", "true");
     const parts = await load(renew, again).catch(problem);
     if (mine !== turn) return; // a later load knows more
+    const content = element("div", {}, parts);
+    if (isQuiet === true && !body.hasAttribute("aria-busy") && content.textContent === body.textContent) return; // focus and selection stay
     const held = body.contains(document.activeElement); // what has the focus is about to go
     if (!parts) made.remove();
-    body.replaceChildren(...[parts].flat(Infinity).filter(Boolean));
+    body.replaceChildren(...content.childNodes);
     body.removeAttribute("aria-busy");
     if (held) made.focus();
   };

@@ -83,6 +83,18 @@ func TestLDAPUsersRequestAccessAndHavePOSIXIDs(t *testing.T) {
 		t.Errorf("bob has the requests %s", listed)
 	}
 
+	b.visit("#/users/alice/access")
+	b.press("Grant access")
+	b.fill("Bucket", "archive")
+	b.see("The service accounts of alice will be able to read archive")
+	b.photographAll("grant-ldap")
+	b.press("Attach a policy to the LDAP entry")
+	b.check("readonly")
+	b.press("Attach")
+	b.press("Grant access")
+	b.see("The service accounts of alice now have access.")
+	s.has(t, "readonly", "ldap", "list")
+
 	s.doorward(t, "account", "create", "physics", "--id", "111111111111")
 	b.visit("#/accounts/111111111111")
 	b.press("Limit POSIX IDs")

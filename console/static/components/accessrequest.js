@@ -31,7 +31,7 @@ export const ask = ({ bucket = "", folder = "", access = "read" } = {}, again = 
       chosen: access,
     },
     { name: "prefix", label: "Folder", placeholder: "The whole bucket", value: folder, find: findFolder(() => bucket) },
-    ...lasting(undefined, "7"), { name: "reason", label: "Reason", placeholder: "Shown to the approvers", max: 1000 },
+    ...lasting("7"), { name: "reason", label: "Reason", placeholder: "Shown to the approvers", max: 1000 },
   ].filter(Boolean),
   run: ({ bucket: typed = bucket, access: words, prefix, reason, ...time }) =>
     v1("POST", ["access-requests"], {

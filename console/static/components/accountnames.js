@@ -1,6 +1,6 @@
 // Resolves account numbers to names.
 
-import { all, list, may, who } from "../api.js";
+import { all, list, may, v1, who } from "../api.js";
 
 /** accountNames returns what names an account by its number. The operator of up to 1,000 accounts reads their names. */
 export async function accountNames() {
@@ -12,4 +12,15 @@ export async function accountNames() {
     ...known.map(({ id, name }) => [id, name || "First account"]),
   ]));
   return (id) => names.get(id) || id;
+}
+
+/**
+ * Returns the name of a deleted account, as long as the history has it.
+ * @param {string} id
+ * @returns {Promise<string | undefined>}
+ */
+export async function findDeletedName(id) {
+  const { changes } = await v1("GET", ["history"], { parameters: { about: `account/${id}`, MaxItems: 5, brief: true } })
+    .catch(() => ({ changes: [] }));
+  return changes.map((change) => change.account_names?.[id]).find(Boolean);
 }

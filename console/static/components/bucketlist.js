@@ -3,7 +3,7 @@
 import { list, may, mayCall, v1, who } from "../api.js";
 import { meter } from "../chart.js";
 import { finder } from "../finder.js";
-import { dialog } from "../form.js";
+import { dialog, wrong } from "../form.js";
 import { face } from "../icons.js";
 import { said } from "../reach.js";
 import { ownBuckets, s3 } from "../s3.js";
@@ -14,10 +14,11 @@ import { accountNames } from "./accountnames.js";
 import { isForeignLog } from "./logbucket.js";
 import { forget } from "./pickers.js";
 
-/** @param {{public?: string[]}} record */
-export const openTo = ({ public: open }) =>
+/** @param {{public?: string[], public_places?: string[]}} record */
+export const openTo = ({ public: open, public_places: places = [] }) =>
   open && badge(
-    `Anyone can ${listed(open.map((way) => ({ write: "upload", list: "list" })[way] || way))}`,
+    `Anyone can ${listed(open.map((way) => ({ write: "upload", list: "list" })[way] || way))} ${listed(places, 3)}`
+      .trim(),
     open.some((way) => !["read", "list"].includes(way)) ? "bad" : "warn",
   );
 
@@ -125,6 +126,13 @@ export const buckets = () => {
   })].filter(Boolean);
 };
 
+/**
+ * Only the S3 server is queried: the store also lists a bucket that was assigned before its creation.
+ * @param {string} name
+ */
+const isOnServer = async (name) => (await ownBuckets()).some((bucket) => bucket.name === name)
+  || await mayCall("s3:ListBucket", "arn:aws:s3:::" + name) && (await s3("HEAD", name)).status !== 404;
+
 export const create = () => dialog({
   title: "Create a bucket",
   verb: "Create",
@@ -146,7 +154,8 @@ export const create = () => dialog({
         { on: "name" },
       );
     }
-    await s3("PUT", name);
+    if (await isOnServer(name).catch(() => false)) throw wrong("name", `The bucket ${name} already exists.`);
+    await s3("PUT", name); // which also succeeds for a bucket that the account has
     return { name };
   },
 });

@@ -72,7 +72,7 @@ export const bucketRecord = (name) => [
         { action: "DeleteBucketPolicy", parameters: { Bucket: name } },
         "Delete",
         `the policy of ${name}`,
-        "Access that only this policy grants is revoked immediately. This cannot be undone.",
+        "Access that only this policy grants is revoked immediately. You can undo this under Logs, Changes.",
         () => bucketPolicy("DELETE", name),
         again,
       )),

@@ -1,7 +1,7 @@
 // Reads the log of changes from the audit log and the history. The store limits both to what the caller may see.
 
 import { may, v1, who } from "../api.js";
-import { mergeLogs } from "../merge.js";
+import { mergeChanges, mergeLogs } from "../merge.js";
 import { describeEntry } from "../phrase.js";
 
 /** @typedef {import("../phrase.js").Entry} Entry */
@@ -43,7 +43,8 @@ export const recordOf = ({ call, change }) => change || call;
  */
 export function wordEntry(entry, nameAccount) {
   const { text, remark } = describeEntry(entry);
-  const withNames = (words) => words?.replace(/\baccount (\d{12})\b/g, (_, id) => `account ${nameAccount(id)}`);
+  const nameOf = (id) => entry.change?.account_names?.[id] || nameAccount(id); // a deleted account is only in the change
+  const withNames = (words) => words?.replace(/\baccount (\d{12})\b/g, (_, id) => `account ${nameOf(id)}`);
   return { text: withNames(text), remark: withNames(remark) };
 }
 
@@ -184,7 +185,7 @@ export class ChangeSearch {
       const { changes, marker } = await this.fetchChanges({ to: call.time });
       this.nearby = { changes, from: marker ? Date.parse(changes.at(-1)?.time || call.time) : 0, to: time };
     }
-    return { call, change: this.nearby.changes.find(({ request }) => request === call.request) };
+    return { call, change: mergeChanges(this.nearby.changes.filter(({ request }) => request === call.request)) };
   }
 
   /** @param {Entry[]} entries oldest first */

@@ -1,11 +1,11 @@
 // Home folders: one managed policy that gives each member of a group a private folder.
 
-import { all, list, may, might, query, v1, who } from "../api.js";
-import { dialog, wrong } from "../form.js";
+import { all, list, might, query, v1, who } from "../api.js";
+import { dialog } from "../form.js";
 import { encode } from "../sign.js";
 import { button, code, element, link } from "../view.js";
 import { pageOf } from "../storage/paths.js";
-import { bucketNames, exists, findBucket, forget } from "./pickers.js";
+import { checkBucket, findBucket, forget } from "./pickers.js";
 
 /**
  * ensurePolicy creates the policy and returns its ARN. It accepts an existing policy only if the documents are equal.
@@ -32,19 +32,6 @@ async function ensurePolicy(bucket, prefix) {
 }
 
 /**
- * checkBucket rejects a bucket that does not exist, as far as the caller can see buckets.
- * @param {string} bucket
- */
-async function checkBucket(bucket) {
-  forget();
-  await exists(bucket);
-  const seesAll = who.s3_url && !who.session.account && may("doorward:ListBuckets");
-  if (seesAll && !(await bucketNames(bucket)).includes(bucket)) {
-    throw wrong("bucket", `There is no bucket ${bucket}. Create it first.`);
-  }
-}
-
-/**
  * homeFoldersButton opens the dialog, for a caller with the permission to attach.
  * @param {string} permission
  * @param {any[]} fields that select the group, if the page does not
@@ -66,6 +53,7 @@ const homeFoldersButton = (permission, fields, attach, again) => might("iam:Crea
       { name: "prefix", label: "Parent folder", placeholder: "The top level of the bucket" },
     ],
     run: async (/** @type {Record<string, string>} */ values) => {
+      forget();
       await checkBucket(values.bucket.trim());
       return attach(await ensurePolicy(values.bucket.trim(), values.prefix.trim()), values);
     },

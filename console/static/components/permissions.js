@@ -6,6 +6,7 @@ import { asSeen, dialog } from "../form.js";
 import { table } from "../table.js";
 import { policyView } from "../syntax.js";
 import { button, element, link, note, section, when } from "../view.js";
+import { allOrNone } from "./allornone.js";
 import { already, ending, ends } from "./expiration.js";
 import { revoking } from "./revocation.js";
 
@@ -136,14 +137,19 @@ const attached = (kind, name, whose, own) => section("Attached policies", async 
 }));
 
 /**
- * attach attaches policies one after the other, for each is a change of its own.
+ * attach attaches all policies or none.
  * @param {string} kind
  * @param {string} name
  * @param {string[]} policies
  * @param {string} [Expires]
  */
-export async function attach(kind, name, policies, Expires) {
-  for (const PolicyArn of policies) await query(`Attach${kind}Policy`, { [kind + "Name"]: name, PolicyArn, Expires });
+export function attach(kind, name, policies, Expires) {
+  const whose = { [kind + "Name"]: name };
+  return allOrNone(policies, {
+    list: async () => (await all(each(`ListAttached${kind}Policies`, "AttachedPolicies", whose))).map((p) => p.PolicyArn),
+    add: (PolicyArn) => query(`Attach${kind}Policy`, { ...whose, PolicyArn, Expires }),
+    remove: (PolicyArn) => query(`Detach${kind}Policy`, { ...whose, PolicyArn }),
+  });
 }
 
 /**
@@ -226,7 +232,7 @@ const inline = (kind, name, whose, own) => {
           { action: `Delete${kind}Policy`, parameters: { ...whose, PolicyName } },
           "Delete",
           PolicyName,
-          loss + " This cannot be undone.",
+          loss + " You can undo this under Logs, Changes.",
           () => query(`Delete${kind}Policy`, { ...whose, PolicyName }),
           again,
         )],

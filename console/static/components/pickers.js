@@ -1,9 +1,9 @@
 // Suggestions for fields that name a user, group, bucket or folder.
 
-import { all, list, may, who as me } from "../api.js";
+import { all, list, may, mayCall, who as me } from "../api.js";
 import { wrong } from "../form.js";
 import { face } from "../icons.js";
-import { mayList, objectsIn, ownBuckets } from "../s3.js";
+import { mayList, objectsIn, ownBuckets, s3 } from "../s3.js";
 import { element } from "../view.js";
 
 /**
@@ -83,14 +83,38 @@ const near = (text, names) => {
 };
 
 /**
- * exists makes sure that there is a bucket, as far as the caller can see buckets.
+ * Finds out whether a bucket exists, as far as the caller is allowed to know.
+ * @param {string} bucket
+ * @returns {Promise<"exists" | "missing" | "unknown">}
+ */
+export async function lookUpBucket(bucket) {
+  const hasS3 = !!me.s3_url && !me.session.account;
+  if ((await bucketNames(bucket)).includes(bucket)) return "exists";
+  if (hasS3 && await mayCall("s3:ListBucket", "arn:aws:s3:::" + bucket).catch(() => false)) {
+    const response = await s3("HEAD", bucket).catch(() => undefined);
+    if (response) return response.status === 404 ? "missing" : "exists";
+  }
+  const isListComplete = may("doorward:ListBuckets") && (hasS3 || !me.operator || !!me.session.account);
+  return isListComplete ? "missing" : "unknown";
+}
+
+/**
+ * Rejects a bucket that is known not to exist.
  * @param {string} bucket
  */
-export async function exists(bucket) {
-  if ((await bucketNames(bucket)).includes(bucket)) return;
-  const names = await bucketNames(), best = near(bucket, names);
-  if (names.length) throw wrong("bucket", `There is no bucket ${bucket}.${best && ` Did you mean ${best}?`}`);
+export async function checkBucket(bucket) {
+  if (await lookUpBucket(bucket) !== "missing") return;
+  const best = near(bucket, await bucketNames());
+  throw wrong("bucket", `There is no bucket ${bucket}.${best && ` Did you mean ${best}?`}`);
 }
+
+/**
+ * Returns the end of a dialog's sentence about a bucket that may not exist.
+ * @param {string} bucket
+ */
+export const describeBucketDoubt = async (bucket) => ({
+  exists: "", missing: ` No bucket is named ${bucket}.`, unknown: " The bucket's name is not verified.",
+})[await lookUpBucket(bucket)];
 
 // groupsField chooses groups.
 export const groupsField = {

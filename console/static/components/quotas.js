@@ -2,7 +2,7 @@
 
 import { sizes } from "../form.js";
 import { table } from "../table.js";
-import { badge, many, note, number, size, when } from "../view.js";
+import { badge, listed, many, note, number, size, when } from "../view.js";
 
 // quotas are those that the console sets.
 export const quotas = {
@@ -44,8 +44,27 @@ export const quotaField = (quota, most) => ({
   name: quota,
   label: labels[quota],
   value: most[quota] || "",
-  ...(/bytes/.test(quota) ? { units: sizes } : { type: "number", min: 0 }),
+  ...(/bytes/.test(quota) ? { units: sizes } : { type: "number", min: 1 }),
 });
+
+/**
+ * Returns the values of quota fields as numbers. An empty field is 0, which the store reads as no limit.
+ * @param {Record<string, string>} values
+ * @param {string[]} names
+ */
+export const limitsIn = (values, names) => Object.fromEntries(names.map((quota) => [quota, Number(values[quota] || 0)]));
+
+/**
+ * Says which limits a request sets, and that there are no others.
+ * @param {Record<string, number>} most
+ */
+export function describeLimits(most) {
+  const set = Object.keys(most).filter((quota) => most[quota] > 0);
+  const texts = set.map((quota) => `${labels[quota].toLowerCase()} to ${said(quota, most[quota])}`);
+  const defaults = bySettings.some((quota) => most[quota] === 0) ? ", except the cluster's settings" : "";
+  if (!set.length) return `There will be no limit${defaults}.`;
+  return `This limits ${listed(texts)}. There will be no other limit${defaults}.`;
+}
 
 /**
  * limited are the names of the quotas and limits that an account has.
@@ -67,7 +86,7 @@ export function quotaTable(account, names) {
         "Measured ",
         when(now.measured),
         now.unmeasured > 0 && `; not yet measured: ${many(now.unmeasured, "new bucket")}`,
-        ". Old versions are omitted, except at Ceph.",
+        ".",
       ),
     ],
     quota in now && [

@@ -27,7 +27,7 @@ const keysBy = (by) => section("Access keys", async (again) => {
       risky(
         "Delete",
         AccessKeyId,
-        "The key and its sessions stop working immediately. This cannot be undone.",
+        "The key and its sessions stop working immediately. You can undo this under Logs, Changes.",
         () => v1("DELETE", ["access-keys", AccessKeyId], { by }),
         again,
       ),

@@ -134,7 +134,7 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
         risky(
           "Delete",
           `the service account ${id}`,
-          "The application loses access immediately. This cannot be undone.",
+          "The application loses access immediately. You can undo this under Logs, Changes.",
           () => v1("DELETE", path, { by }),
           again,
         ),

@@ -82,7 +82,7 @@ export const serviceControl = (whom, load, save, single) => section("Service con
           risky(
             "Delete",
             p.name,
-            `It no longer limits ${whom}. This cannot be undone.`,
+            `It no longer limits ${whom}. You can undo this under Logs, Changes.`,
             () => put((now) => now[p.at].splice(p.n, 1)),
             again,
           ),

@@ -5,7 +5,7 @@ import { dialog, reveal, risky, toggle } from "../form.js";
 import { face } from "../icons.js";
 import { table } from "../table.js";
 import { button, code, element, lastUse, menu, named, note, renew, section, since, when } from "../view.js";
-import { dayOf, expiry, instant } from "./expiration.js";
+import { dayOf, expiry, instant, untilWhen } from "./expiration.js";
 import { liftQuarantine, quarantine } from "./quarantine.js";
 import { keyState } from "./suspension.js";
 import { newSecret } from "./users.js";
@@ -65,7 +65,7 @@ export const userKeys = (name) => section("Access keys", async (again) => {
           might("iam:DeleteAccessKey") && risky(
             "Delete",
             `the access key ${id}`,
-            "The key and its sessions stop working immediately. This cannot be undone.",
+            "The key and its sessions stop working immediately. You can undo this under Logs, Changes.",
             () => v1("DELETE", ["access-keys", id], { parameters: { UserName: name } }),
             again,
           ))),
@@ -99,12 +99,41 @@ export async function replace(k) {
 }
 
 /**
+ * Creates the successor of a key. At the limit, it offers to delete a key that is disabled or has an expiration.
+ * @param {Record<string, any>} k
+ * @param {object} body
+ */
+async function createSuccessor(k, body) {
+  const keys = ["users", k.user, "access-keys"];
+  try {
+    return await v1("POST", keys, { body });
+  } catch (error) {
+    if (error.code !== "LimitExceeded" || !might("iam:DeleteAccessKey") || !might("iam:ListAccessKeys")) throw error;
+    const others = (await v1("GET", keys)).access_keys.filter((one) =>
+      one.access_key_id !== k.access_key_id && !one.quarantined && !itsName({ ...one, kind: "user", user: k.user }));
+    const spare = others.find((one) => !works(one)) || others.find((one) => one.fixed_expires ?? one.expires);
+    const isDeleted = spare && await dialog({
+      title: `Delete the access key ${spare.access_key_id}?`, verb: "Delete and rotate", danger: true,
+      text: `${k.user} has the maximum number of keys. ` + (works(spare)
+        ? `This key would work${untilWhen(spare.expires)} Programs that still use it stop working immediately.`
+        : "This key no longer works."),
+      run: () => v1("DELETE", ["access-keys", spare.access_key_id], { parameters: { UserName: k.user } }),
+    });
+    if (!isDeleted) throw error;
+    return v1("POST", keys, { body });
+  }
+}
+
+/** @param {Record<string, any>} k */
+const works = (k) => k.status === "Active" && !(Date.parse(k.expires) < Date.now());
+
+/**
  * rotate makes a new key for a user, and then gives the old one a last day: whatever goes wrong, one of them works. An
  * old one that ends earlier is not prolonged.
  * @param {Record<string, any>} k
  */
 async function rotate(k) {
-  const over = Date.parse(k.expires) < Date.now();
+  const isExpired = Date.parse(k.expires) < Date.now(), over = !works(k);
   const own = k.fixed_expires ?? k.expires;
   const latest = k.expires ? dayOf(k.expires) : expiry.max;
   const week = dayOf(Date.now() + 7 * 864e5);
@@ -112,7 +141,7 @@ async function rotate(k) {
     title: `Rotate the access key ${k.access_key_id}`, verb: "Create a new key", again: renew,
     text: `${k.user} gets a new access key. `
       + (over
-        ? "The old key has expired and stays expired."
+        ? isExpired ? "The old key has expired and stays expired." : "The old key does not work, and stays disabled."
         : "The old key keeps working for a grace period, so that you can update the application. "
           + "If the old key may have leaked, quarantine it."),
     fields: [
@@ -132,13 +161,11 @@ async function rotate(k) {
       // a rotation must not make temporary access permanent
       {
         ...expiry, name: "until", label: "Expiration of the new key",
-        ...own && { required: true, value: over ? "" : dayOf(own), hint: "Required, because the old key has one." },
+        ...own && { required: true, value: isExpired ? "" : dayOf(own), hint: "Required, because the old key has one." },
       },
     ],
     run: async ({ days, expires: typed, until }) => {
-      const made = await v1("POST", ["users", k.user, "access-keys"], {
-        body: until ? { expires: instant(until, own) } : {},
-      });
+      const made = await createSuccessor(k, until ? { expires: instant(until, own) } : {});
       if (over) return made;
       const last = days === "day" ? typed : dayOf(Date.now() + days * 864e5);
       return change(

@@ -1,8 +1,10 @@
 // What is done to users, one or many.
 
-import { might, query, v1 } from "../api.js";
+import { all, each, might, query, v1 } from "../api.js";
 import { asSeen, dialog, reveal } from "../form.js";
-import { button } from "../view.js";
+import { button, listed } from "../view.js";
+import { allOrNone } from "./allornone.js";
+import { expiry, instant, untilWhen } from "./expiration.js";
 import { attach, policiesField } from "./permissions.js";
 import { groupsField } from "./pickers.js";
 import { generated, replaced, secretKey, staySignedIn } from "./secretkey.js";
@@ -31,9 +33,11 @@ export const idFields = ({ uid, gid } = {}) => [
  * @param {string[]} groups
  * @param {string} [Expires]
  */
-export const join = async (UserName, groups, Expires) => {
-  for (const GroupName of groups) await query("AddUserToGroup", { GroupName, UserName, Expires });
-};
+export const join = (UserName, groups, Expires) => allOrNone(groups, {
+  list: async () => (await all(each("ListGroupsForUser", "Groups", { UserName }))).map((g) => g.GroupName),
+  add: (GroupName) => query("AddUserToGroup", { GroupName, UserName, Expires }),
+  remove: (GroupName) => query("RemoveUserFromGroup", { GroupName, UserName }),
+});
 
 /** @param {string} name */
 const path = (name) => ["users", name];
@@ -117,6 +121,23 @@ export const more = (u, again) => [
 ];
 
 /**
+ * Returns what stops the key of a user's secret key. A new secret key does not change that.
+ * @param {string} name
+ */
+async function findObstacles(name) {
+  if (!might("iam:GetUser") || !might("iam:ListAccessKeys")) return {};
+  const [user, { access_keys: keys }] = await Promise.all([
+    v1("GET", path(name)), v1("GET", [...path(name), "access-keys"]),
+  ]).catch(() => [{}, { access_keys: [] }]);
+  const key = keys.find((one) => one.access_key_id === user.access_key_id) || {};
+  return {
+    isUserDisabled: user.status === "Inactive",
+    isDisabled: key.status === "Inactive" && !key.quarantined,
+    isExpired: Date.parse(key.fixed_expires ?? key.expires) < Date.now(),
+  };
+}
+
+/**
  * newSecret sets what a user signs in with. Gently replaces the old one by an access key instead, and lets it work for
  * a while.
  * @param {{name?: string, secret_key?: boolean}} record
@@ -129,16 +150,39 @@ export async function newSecret({ name, secret_key: old }, again, gently) {
     () => { instead.closest("dialog").close(); return gently(); },
     "inline",
   );
+  const { isUserDisabled, isDisabled, isExpired } = await findObstacles(name), mayRepair = might("iam:UpdateAccessKey");
+  const sentence = ({ repair }) => {
+    const reasons = [
+      isUserDisabled && "the user is disabled",
+      isDisabled && !repair.status && "the key is disabled",
+      isExpired && !repair.expires && "the key has expired",
+    ].filter(Boolean);
+    return reasons.length
+      ? `${name} will not be able to sign in, because ${listed(reasons)}.`
+      : `${name} will be able to sign in${repair.expires ? untilWhen(repair.expires) : "."}`;
+  };
   const made = await dialog({
     title: `${old ? "Rotate" : "Set"} the secret key of ${name}`,
     text: old && replaced(instead),
-    fields: [secretKey],
+    fields: [
+      secretKey,
+      isDisabled && mayRepair && { name: "enable", boxes: [["yes", "Enable the key"]] },
+      isExpired && mayRepair && { ...expiry, label: "New expiration", hint: "The key works again until this day." },
+    ].filter(Boolean),
+    request: ({ secretKey: typed, enable = [], expires }) => ({
+      secretKey: typed,
+      repair: { ...enable.length > 0 && { status: "Active" }, ...expires && { expires: instant(expires) } },
+    }),
+    sentence: isUserDisabled || isDisabled || isExpired ? sentence : undefined,
     verb: old ? "Rotate" : "Save",
     again,
     done: "Saved.",
     run: async (given) => {
       const secret = given.secretKey || generated();
       const { access_key_id } = await v1("PUT", [...path(name), "secret-key"], { body: { secret_key: secret } });
+      if (Object.keys(given.repair).length) {
+        await v1("PATCH", [...path(name), "access-keys", access_key_id], { body: given.repair });
+      }
       await staySignedIn(access_key_id, secret);
       return { access_key_id, secret_access_key: !given.secretKey && secret };
     },

@@ -7,7 +7,7 @@ import { asSeen, dialog, reveal, risky, sizes, toggle } from "../form.js";
 import { face } from "../icons.js";
 import { button, code, element, facts, go, head, link, many, menu, named, refresh, section, since, size, state, title } from "../view.js";
 import { aboutTheLog, isLogAccount } from "../components/logbucket.js";
-import { limited, mostOf, quotaField, quotas, quotaTable, uses } from "../components/quotas.js";
+import { describeLimits, limited, limitsIn, mostOf, quotaField, quotas, quotaTable, uses } from "../components/quotas.js";
 import { replaceRootKey } from "../components/quarantine.js";
 import { serviceControl } from "../components/servicecontrol.js";
 
@@ -33,7 +33,9 @@ async function create() {
   const made = await dialog({
     title: "Create an account", verb: "Create", text: "An account (tenant) has its own users and buckets, and is isolated from other accounts. You receive its first access key to pass on to its administrator.",
     fields: [{ name: "name", label: "Name", required: true, placeholder: "physics" }, { name: "storage", label: "Storage quota", units: sizes, hint: "Leave empty for no limit." }, { name: "email", label: "Email address", type: "email", hint: "Optional." }],
-    run: ({ name, email, storage }) => v1("POST", ["accounts"], { body: { name, ...(email && { email }), ...(Number(storage) && { limits: { storage_bytes: Number(storage) } }) } }),
+    request: ({ name, email, storage }) => ({ name, ...(email && { email }), ...(storage && { limits: { storage_bytes: Number(storage) } }) }),
+    sentence: ({ limits = {} }) => describeLimits(limits),
+    run: (body) => v1("POST", ["accounts"], { body }),
   });
   if (!made) return;
   await reveal(`The root user of ${made.name}`, made);
@@ -64,10 +66,9 @@ async function show(id, again, heading) {
   const set = () => dialog({
     title: `Quotas of ${name}`, text: "Leave a field empty for no limit.", verb: "Save", again, done: "Saved. It applies now.",
     fields: [...Object.keys(uses), ...Object.keys(quotas)].map((quota) => ({ ...quotaField(quota, { ...limits, ...account.limits }), under: !often.includes(quota) && "More limits" })),
-    run: async (given) => {
-      const seen = await asSeen([limits, account.limits], () => v1("GET", path(id)), (one) => [one.quotas, one.limits]), of = (names) => Object.fromEntries(Object.keys(names).map((quota) => [quota, Number(given[quota] || 0)]));
-      return change({ quotas: of(quotas), limits: of(uses) }, seen);
-    },
+    request: (given) => ({ quotas: limitsIn(given, Object.keys(quotas)), limits: limitsIn(given, Object.keys(uses)) }),
+    sentence: (body) => describeLimits({ ...body.limits, ...body.quotas }),
+    run: async (body) => change(body, await asSeen([limits, account.limits], () => v1("GET", path(id)), (one) => [one.quotas, one.limits])),
   });
   const range = account.posix_range;
   const setRange = () => dialog({

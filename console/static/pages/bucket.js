@@ -4,21 +4,21 @@ import { may, mayCall, might, v1, who } from "../api.js";
 import { meter } from "../chart.js";
 import { asSeen, dialog, sizes } from "../form.js";
 import { face } from "../icons.js";
-import { s3 } from "../s3.js";
 import { traffic } from "../traffic.js";
-import { button, element, facts, go, head, listed, many, menu, note, number, problem, refresh, section, since, size, tabs } from "../view.js";
+import { button, element, facts, head, listed, many, menu, note, number, problem, refresh, section, since, size, tabs } from "../view.js";
 import { accessLog, maySearchLog } from "../components/accesslog.js";
 import { approvers } from "../components/approvers.js";
 import { measureHint, openTo } from "../components/bucketlist.js";
 import { bucketRecord } from "../components/bucketpolicy.js";
 import { changesTab } from "../components/changes.js";
+import { deleteBucket } from "../components/deletebucket.js";
 import { refusals } from "../components/denied.js";
 import { give } from "../components/give.js";
 import { holders, maySee } from "../components/holders.js";
 import { links } from "../components/links.js";
 import { aboutTheLog, defaultLogBucket, isForeignLog } from "../components/logbucket.js";
-import { mostOf } from "../components/quotas.js";
-import { forget } from "../components/pickers.js";
+import { describeLimits, limitsIn, mostOf } from "../components/quotas.js";
+import { lookUpBucket } from "../components/pickers.js";
 import { fileBrowser } from "../storage/browser.js";
 import { bucketSettings, readableSettings } from "../storage/settings.js";
 
@@ -26,8 +26,6 @@ const recordOf = (name) => (may("doorward:GetBucket") ? v1("GET", ["buckets", na
   if (error.code !== "NoSuchEntity") throw error;
   return { etag: error.etag };
 }) : Promise.resolve({}));
-
-const remove = (name) => dialog({ title: `Delete the bucket ${name}?`, text: "The bucket must be empty. This cannot be undone.", verb: "Delete", danger: true, done: "Deleted.", run: () => s3("DELETE", name), again: () => { forget(); go("buckets"); } });
 
 // bucket is the page of one. A part of its address says which tab, and for files and access which folder or file.
 export function bucket(name, tab = "files", key = "") {
@@ -38,16 +36,21 @@ export function bucket(name, tab = "files", key = "") {
   return place;
 }
 
+const frozen = "This bucket is frozen while it moves to another S3 server. You can read files, but uploads and deletions fail until the operator finishes or cancels the move.";
+
 function ordinary(name, tab, key) {
-  const record = recordOf(name), about = element("span"), tools = element("span", { class: "buttons" });
-  record.then((known) => about.replaceChildren(...[
-    known.stored && `${size(known.stored.storage_bytes)} in ${many(known.stored.objects, "file")}`, openTo(known) || may("doorward:GetBucket") && "Private",
-  ].filter(Boolean).flatMap((part, i) => (i ? [" · ", part] : [part]))), () => {});
-  if (who.s3_url && !who.session.account) mayCall("s3:DeleteBucket", "arn:aws:s3:::" + name).then((can) => can && tools.append(menu("More", button("Delete the bucket", () => remove(name), "danger"))), () => {});
-  const frozen = element("p", { class: "warning", role: "status", hidden: true }, "This bucket is frozen while it moves to another S3 server. You can read files, but uploads and deletions fail until the operator finishes or cancels the move.");
-  record.then((known) => { frozen.hidden = !known.frozen; }, () => {});
+  const about = element("span"), tools = element("span", { class: "buttons" }), notice = element("section", { class: "notice" });
+  const warn = (text) => notice.replaceChildren(...(text ? [element("p", { class: "warning", role: "status" }, text)] : []));
+  notice.again = () => Promise.all([recordOf(name), lookUpBucket(name)]).then(([known, state]) => {
+    const held = known.stored && `${size(known.stored.storage_bytes)} in ${many(known.stored.objects, "file")}`;
+    const access = openTo(known) || may("doorward:GetBucket") && "Private";
+    about.replaceChildren(...(state === "missing" ? [] : [held, access]).filter(Boolean).flatMap((part, i) => (i ? [" · ", part] : [part])));
+    warn(state === "missing" ? `There is no bucket ${name}.` : known.frozen && frozen);
+  }).catch(() => {}); // the tabs report errors
+  notice.again();
+  if (who.s3_url && !who.session.account) mayCall("s3:DeleteBucket", "arn:aws:s3:::" + name).then((can) => can && tools.append(menu("More", button("Delete the bucket", () => deleteBucket(name), "danger"))), () => {});
   const settings = who.s3_url && !who.session.account && readableSettings(name);
-  const page = [head(["buckets", "Buckets"], face("", "bucket"), name, about, might("iam:PutUserPolicy") && button("Grant access", () => give({ bucket: name, folder: key.endsWith("/") ? key : "" }, refresh), tab === "files" ? "" : "main", "plus"), tools), frozen, tabs(["buckets", name], {
+  const page = [head(["buckets", "Buckets"], face("", "bucket"), name, about, might("iam:PutUserPolicy") && button("Grant access", () => give({ bucket: name, folder: key.endsWith("/") ? key : "" }, refresh), tab === "files" ? "" : "main", "plus"), tools), notice, tabs(["buckets", name], {
     Files: () => fileBrowser(name, key),
     ...(maySee() && { Access: () => [holders(name, key, (at) => ["buckets", name, "access", at]), may("doorward:ListRefusedRequests") && refusals({ bucket: name }, "Recent denied requests"), approvers(name)] }),
     Links: () => links(undefined, name),
@@ -84,17 +87,19 @@ const limits = (name) => section("Storage and limits", async (again) => {
     title: `Limits of ${name}`, verb: "Save", again, done: "Saved. It applies now.", text: "Leave a field empty for no limit. Account quotas still apply.",
     fields: [
       { name: "storage_bytes", label: "Storage", units: sizes, value: now.storage_bytes }, ...[
-        { name: "objects", label: "Number of files", type: "number", min: 0 }, { name: "requests_per_second", label: "Requests per second", type: "number", min: 0 },
+        { name: "objects", label: "Number of files", type: "number", min: 1 }, { name: "requests_per_second", label: "Requests per second", type: "number", min: 1 },
         { name: "upload_bytes_per_second", label: "Upload per second", units: sizes }, { name: "download_bytes_per_second", label: "Download per second", units: sizes },
       ].map((field) => ({ ...field, value: now[field.name], under: "More limits" })),
     ],
-    run: async (values) => {
+    request: (values) => limitsIn(values, Object.keys(values).filter((quota) => values[quota])),
+    sentence: describeLimits,
+    run: async (body) => {
       const seen = etag && await asSeen(now, () => recordOf(name), (one) => one.limits || {});
-      return v1("PUT", ["buckets", name, "limits"], { seen, body: Object.fromEntries(Object.entries(values).filter(([, value]) => Number(value)).map(([what, value]) => [what, Number(value)])) });
+      return v1("PUT", ["buckets", name, "limits"], { seen, body });
     },
   });
   const rest = { "Maximum files": now.objects && number(now.objects), "Requests per second": now.requests_per_second && number(now.requests_per_second), "Upload per second": now.upload_bytes_per_second && size(now.upload_bytes_per_second), "Download per second": now.download_bytes_per_second && size(now.download_bytes_per_second) };
   return [stored ? element("div", { class: "sum" }, element("strong", {}, size(used)), most ? ` of ${size(most)}, in ${many(stored.objects, "file")}` : ` in ${many(stored.objects, "file")}. The bucket has no storage quota of its own.`) : note(most ? `Not measured yet. The storage quota is ${size(most)}.` : `Not measured. ${measureHint}`),
     stored && most && meter(used, most, `${size(used)} of ${size(most)}`), stored && most && used > 0.8 * most && element("p", { class: "warning" }, used >= most ? "The bucket is full, and uploads are rejected. Raise the limit, or delete files." : `${Math.floor(100 * used / most)}% used. Uploads are rejected when the bucket is full.`),
-    await accountQuota(account), stored && note("Measured ", since(stored.measured), ". Old versions are omitted, except at Ceph. ", Date.now() - Date.parse(stored.measured) > 2 * 86400e3 && measureHint), facts(rest), may("doorward:SetLimits") && element("div", { class: "buttons" }, button(most ? "Edit limits" : "Set a limit", set))];
+    await accountQuota(account), stored && note("Measured ", since(stored.measured), ". ", Date.now() - Date.parse(stored.measured) > 2 * 86400e3 && measureHint), facts(rest), may("doorward:SetLimits") && element("div", { class: "buttons" }, button(most ? "Edit limits" : "Set a limit", set))];
 });

@@ -2,22 +2,30 @@
 
 import { may, v1 } from "../api.js";
 import { copied, dialog, risky } from "../form.js";
+import { polled } from "../poll.js";
 import { table } from "../table.js";
-import { badge, button, code, element, facts, many, note, number, renew, section, size, title, when } from "../view.js";
+import { badge, button, code, element, facts, many, note, number, renew, section, size, span, title, when } from "../view.js";
 import { condition, labelOf, readHealth, stateBadge, withLocalTimes } from "../components/health.js";
 import { joinTokens } from "../components/jointokens.js";
 
 export const cluster = () => {
   const signers = authorities();
   return [title("System", may("doorward:SaveSnapshot") && button("Back up", backup)),
-    status(), nodes(), may("doorward:ListSidecars") && hosts(), may("doorward:ListJoinTokens") && joinTokens(signers), certificates(signers), store()];
+    polled(status()), polled(nodes()), may("doorward:ListSidecars") && polled(hosts()), may("doorward:ListJoinTokens") && joinTokens(signers), certificates(signers), store()];
 };
 
 // authorities are those that sign the members' certificates. There are none if these are issued by hand, or in dev mode, and then nobody can join by a token.
 const authorities = async () => (await v1("GET", ["cluster"])).authority && (await v1("GET", ["cluster", "authorities"])).authorities;
 
+// whole is a text that does not break across lines.
+const whole = (text) => element("span", { class: "whole" }, text);
+
+// withAddresses names the nodes in a text by their addresses. Their IDs are in the table of nodes.
+const withAddresses = (text, members) =>
+  members.reduce((named, { id, address }) => (address ? named?.replace(new RegExp(`\\b${id.slice(0, 8)}[\\w-]*`, "g"), address) : named), text);
+
 // addressed has a node's address and the beginning of its id, which commands accept.
-const addressed = (m) => [m.address || m.id, element("p", { class: "note", title: m.id }, m.id.slice(0, 8))];
+const addressed = (m) => [whole(m.address || m.id), element("p", { class: "note", title: m.id }, m.id.slice(0, 8))];
 
 // showVersion puts the commit of a prerelease below its number.
 function showVersion(version = "") {
@@ -25,8 +33,11 @@ function showVersion(version = "") {
   return [release, commit && element("p", { class: "note", title: version }, commit.slice(0, 8))];
 }
 
-const status = () => section("Status", async () =>
-  table(["Component", "State", "Details"], await readHealth(), (c) => [labelOf(c), stateBadge(c.state), describeCheck(c)]));
+const status = () => section("Status", async () => {
+  const [checks, { members }] = await Promise.all([readHealth(), v1("GET", ["cluster"]).catch(() => ({ members: [] }))]);
+  const named = checks.map((c) => ({ ...c, name: withAddresses(c.name, members), summary: withAddresses(c.summary, members) }));
+  return table(["Component", "State", "Details"], named, (c) => [labelOf(c), stateBadge(c.state), describeCheck(c)]);
+});
 
 const describeCheck = (check) => (check.code
   ? [condition({ ...check, name: "" }), element("details", {}, element("summary", {}, "Full message"), note(withLocalTimes(check.detail)))]
@@ -40,16 +51,21 @@ const nodes = () => section("Nodes", async (again) => {
       cluster.members.length === 1 ? " The cluster has one node." : ` The cluster has ${cluster.members.length} nodes and ${many(cluster.voters, "voter")}.`),
     table(["Node", "Role", "Health", "Lag", "Disk", "Version", "Certificate expires", ""], cluster.members, (m) => [
       [addressed(m), m.id === cluster.node && badge("this node")], m.role,
-      m.healthy ? badge("Healthy", "good") : [badge("Unhealthy", "bad"), " ", withLocalTimes(m.reason)], number(m.lag),
+      m.healthy ? badge("Healthy", "good") : [badge("Unhealthy", "bad"), " ", withLocalTimes(withAddresses(m.reason, cluster.members))], whole(number(m.lag)),
       m.free_bytes > 0 && `${m.disk_ms.toFixed(1)} ms, ${size(m.free_bytes)} free`, showVersion(m.version), when(m.certificate_expires),
       may("doorward:ChangeMembers") && cluster.members.length > 1 && [
-        m.role === "follower" && button("Promote to voter", async () => { await change(m.id, "promote"); again(); }),
-        m.role === "voter" && button("Make leader", async () => { await v1("POST", ["cluster", "transfer"], { body: { to: m.id } }); again(); }),
-        risky("Remove", m.id, "The node is removed from the cluster permanently. To rejoin, it needs an empty data directory.", () => change(m.id, "remove"), again),
+        m.role === "follower" && m.healthy && button("Promote to voter", async () => { await change(m.id, "promote"); again(); }),
+        m.role === "voter" && m.healthy && button("Make leader", async () => { await v1("POST", ["cluster", "transfer"], { body: { to: m.id } }); again(); }),
+        risky("Remove", m.address || m.id, "The node is removed from the cluster permanently. To rejoin, it needs an empty data directory.", () => change(m.id, "remove"), again),
       ],
     ]),
   ];
 });
+
+function lastContact({ connected, staleness_seconds: seconds }) {
+  if (!connected && !seconds) return "Unknown"; // no node that responded has seen it
+  return `${seconds < 60 ? seconds.toFixed(1) + " s" : span(Math.round(seconds / 60) * 60)} ago`;
+}
 
 const hosts = () => section("Gateways", async () => {
   const { sidecars, silent_nodes } = await v1("GET", ["sidecars"]);
@@ -57,7 +73,7 @@ const hosts = () => section("Gateways", async () => {
   if (!sidecars.length) return [missing, note("No gateway is connected. A gateway authorizes the requests to its S3 server.")];
   return [missing, table(["Host", "State", "Lag", "Last contact", "Decisions/s", "Version"], sidecars, (s) => [
     [s.name, s.connected && !s.has_gateway && [" ", badge("Sidecar")]],
-    s.connected ? badge("Connected", "good") : badge("Disconnected", "bad"), number(s.lag), `${s.staleness_seconds.toFixed(1)} s ago`,
+    s.connected ? badge("Connected", "good") : badge("Disconnected", "bad"), whole(number(s.lag)), whole(lastContact(s)),
     number(s.decisions_per_second), showVersion(s.version),
   ])];
 });

@@ -35,7 +35,7 @@ export const keys = () => [
       { verb: "Remove expiration", needs: "iam:UpdateAccessKey", text: "The keys work until they are disabled or deleted. The maximum key age in Settings still applies.", run: change({ expires: null }) },
       { verb: "Enable", needs: "iam:UpdateAccessKey", text: "The keys work again.", run: change({ status: "Active" }) },
       { verb: "Disable", needs: "iam:UpdateAccessKey", text: "The keys and their sessions stop working immediately. You can enable them again.", danger: true, run: change({ status: "Inactive" }) },
-      { verb: "Delete", needs: "iam:DeleteAccessKey", text: "The keys stop working immediately. This cannot be undone.", danger: true, final: true, run: remove },
+      { verb: "Delete", needs: "iam:DeleteAccessKey", text: "The keys stop working immediately. You can undo this under Logs, Changes.", danger: true, final: true, run: remove },
     ],
   }),
 ];

@@ -1,7 +1,7 @@
 // The two logs: S3 requests, and changes to identities, access and settings.
 
 import { may } from "../api.js";
-import { element, note, soon, title } from "../view.js";
+import { element, filters, keepFilters, note, soon, title } from "../view.js";
 import { accessLog, maySearchLog } from "../components/accesslog.js";
 import { mayRead } from "../components/changelog.js";
 import { changeLog } from "../components/changes.js";
@@ -12,11 +12,13 @@ import { changeLog } from "../components/changes.js";
  * @param {(subject: {accessKey?: string}) => HTMLElement} showLog
  */
 function withKeyFilter(description, showLog) {
-  let log = showLog({});
+  const accessKey = filters().get("key") || undefined;
+  let log = showLog({ accessKey });
   const filter = /** @type {HTMLInputElement} */ (element("input", {
     type: "search", "aria-label": "Filter by access key ID", placeholder: "Filter by access key ID",
-    autocapitalize: "none", spellcheck: "false",
+    autocapitalize: "none", spellcheck: "false", value: accessKey,
     oninput: soon(() => {
+      keepFilters({ key: filter.value.trim() });
       const filtered = showLog({ accessKey: filter.value.trim() || undefined });
       log.replaceWith(filtered);
       log = filtered;

@@ -73,7 +73,7 @@ export function person(name, tab) {
   return [heading, notice(name, known, describe), tabs(["users", name], {
     Access: () => [may("iam:SimulatePrincipalPolicy") && buckets("Bucket access", "user", name), memberships(name, own), may("doorward:ListRefusedRequests") && refusals({ user: name }, "Recent denied requests"), policies(name, own)],
     ...(might("iam:ListAccessKeys") && { Keys: () => [userKeys(name), may("doorward:ListServiceAccounts") && accountsOf(name)] }),
-    "Sign-in": () => [signIn(name, known), may("doorward:ListSessions") && sessions({ user: name })],
+    "Sign-in": () => [signIn(name, read), may("doorward:ListSessions") && sessions({ user: name })],
     ...(maySearchLog() && { Requests: () => accessLog({ user: name }) }),
     ...(mayRead.some(may) && { Changes: () => changeLog({ user: name }) }),
   }, { permissions: "access", sessions: "sign-in" }[tab] || tab)];
@@ -132,8 +132,8 @@ const memberships = (name, own) => section("Groups", async (again) => {
 }));
 const policies = (name, own) => (might("iam:ListAttachedUserPolicies") || might("iam:PutUserPolicy")) && asPolicies(() => permissions("User", name, own));
 
-const signIn = (name, known) => section("Sign-in", async () => {
-  const u = await known, { sign_in: by } = u, role = by?.role.split("/").pop();
+const signIn = (name, read) => section("Sign-in", async () => {
+  const u = await read(), { sign_in: by } = u, role = by?.role.split("/").pop();
   const isLDAP = u.path === "/ldap/" && !u.access_key_id;
   const remedy = (by || isLDAP) && might("iam:UpdateUser") && element("div", { class: "buttons" },
     button("Quarantine sign-ins", () => quarantine(name, renew, { sign_ins: true }), "danger"));

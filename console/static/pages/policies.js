@@ -53,12 +53,31 @@ const edit = (PolicyArn) => [title(`Edit ${nameOf(PolicyArn)}`), section("Docume
   return [note("The new version applies immediately to ", link(many(affected, "holder"), "policies", PolicyArn, "holders"), "."), form({
     fields: [{ ...documentField(document, document), replay }], verb: "Save", tools: button("Cancel", () => go("policies", PolicyArn)),
     run: async ({ policyDocument }) => {
-      const seen = await asSeen(Policy.DefaultVersionId, () => query("GetPolicy", { PolicyArn }), (now) => now.Policy.DefaultVersionId);
-      await query("CreatePolicyVersion", { PolicyArn, PolicyDocument: policyDocument, SetAsDefault: true }, undefined, seen);
+      const save = async () => {
+        const seen = await asSeen(Policy.DefaultVersionId, () => query("GetPolicy", { PolicyArn }), (now) => now.Policy.DefaultVersionId);
+        await query("CreatePolicyVersion", { PolicyArn, PolicyDocument: policyDocument, SetAsDefault: true }, undefined, seen);
+      };
+      await save().catch(async (error) => {
+        const isFull = error.code === "LimitExceeded" && /version/i.test(error.message);
+        if (!isFull || !await deleteOldestVersion(PolicyArn)) throw error;
+        await save();
+      });
       go("policies", PolicyArn);
     },
   })];
 })];
+
+// deleteOldestVersion offers to make room for a new version, and reports whether it did.
+async function deleteOldestVersion(PolicyArn) {
+  if (!might("iam:DeletePolicyVersion") || !might("iam:ListPolicyVersions")) return false;
+  const kept = await all(each("ListPolicyVersions", "Versions", { PolicyArn }));
+  const [{ VersionId, CreateDate }] = kept.filter((v) => v.IsDefaultVersion !== "true").sort((a, b) => a.VersionId.slice(1) - b.VersionId.slice(1));
+  return !!await dialog({
+    title: `Delete version ${VersionId}?`, verb: "Delete and save", danger: true,
+    text: element("p", {}, `The policy has the maximum of ${kept.length} versions. The oldest that is not in use is from `, when(CreateDate), "."),
+    run: () => query("DeletePolicyVersion", { PolicyArn, VersionId }),
+  });
+}
 
 const nameOf = (arn) => arn.split("/").pop();
 const textOf = async (PolicyArn, VersionId) =>
@@ -93,7 +112,7 @@ const choices = (PolicyArn, VersionId) => [
       verb: "Set as default", again: renew, done: `Version ${VersionId} is the default.`, run: () => query("SetDefaultPolicyVersion", { PolicyArn, VersionId }),
     } : { verb: "Close", run: () => {} }),
   })),
-  might("iam:DeletePolicyVersion") && risky("Delete", `version ${VersionId}`, "This cannot be undone. The default version stays.",
+  might("iam:DeletePolicyVersion") && risky("Delete", `version ${VersionId}`, "The default version stays. You can undo this under Logs, Changes.",
     () => query("DeletePolicyVersion", { PolicyArn, VersionId }), renew),
 ];
 

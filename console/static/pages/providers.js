@@ -10,7 +10,7 @@ import { badge, button, code, element, facts, go, head, link, named, note, secti
 import { addProvider, redirectURI } from "../components/addprovider.js";
 import { hostOf, mappedRoles } from "../components/groupmapping.js";
 import { directoryHomeFolders } from "../components/homefolders.js";
-import { policiesField } from "../components/permissions.js";
+import { attachToEntry, changeEntry } from "../components/ldapentry.js";
 import { presetOf } from "../components/presets.js";
 import { describePOSIX, trustedClaims } from "../components/providerclaims.js";
 import { finishTest, signInTest } from "../components/signintest.js";
@@ -40,29 +40,16 @@ export const providers = () => [
       facts({ State: health(directory), "Last error": directory.problem, "POSIX IDs": directory.posix && describePOSIX(directory.posix) }),
       directory.missing?.length > 0 && [note("Policies are mapped to entries that do not exist in the directory:"), directory.missing.map((dn) => element("p", {}, code(dn)))],
       directory.mapping.length > 0 ? table(["Group or user", "Policy", ""], directory.mapping, (row) => mapped(row, again)) : note("No group has policies yet, so no LDAP user can sign in."),
-      element("div", { class: "buttons" }, might("iam:AttachGroupPolicy") && button("Attach policies", () => attach(again)), directoryHomeFolders(again), button("Test sign-in", tryLogin)),
+      element("div", { class: "buttons" }, might("iam:AttachGroupPolicy") && button("Attach policies", () => attachToEntry(again)), directoryHomeFolders(again), button("Test sign-in", tryLogin)),
     ];
   }),
 ];
 
-const entry = (verb, dn, policy) => v1("POST", ["identity-providers", "ldap", verb], { body: { dn, policy } });
-
 // mapped are the cells for a policy of an entry of the directory.
 const mapped = ({ dn, policy, arn, file }, again) => [
   code(dn), arn ? link(policy, "policies", arn) : [policy, " ", badge("Does not exist", "bad")],
-  file ? "From the nodes' file ldap.policies" : might("iam:DetachGroupPolicy") && risky("Detach", policy, `The users of ${dn} lose the policy within ten minutes.`, () => entry("detach", dn, arn), again),
+  file ? "From the nodes' file ldap.policies" : might("iam:DetachGroupPolicy") && risky("Detach", policy, `The users of ${dn} lose the policy within ten minutes.`, () => changeEntry("detach", dn, arn), again),
 ];
-
-const attach = (again) => dialog({
-  title: "Attach policies", verb: "Attach", again, done: "Attached. It applies from the next sign-in.",
-  fields: [
-    { name: "dn", label: "Group or user", required: true, placeholder: "cn=staff,ou=groups,dc=example,dc=org", hint: "The DN of the entry in the directory." },
-    { ...policiesField, required: true },
-  ],
-  run: async ({ dn, policies }) => {
-    for (const policy of policies) await entry("attach", dn.trim(), policy);
-  },
-});
 
 // tryLogin shows what somebody could do, without signing in.
 const tryLogin = () => dialog({

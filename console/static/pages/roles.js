@@ -89,6 +89,7 @@ function trusted({ Effect, Principal, Condition }) {
   const all = (kind) => [Principal[kind] || []].flat(), one = (arn) => {
     const [, , , , account, what = ""] = arn.split(":"), name = what.split("/").pop(), elsewhere = account && account !== who.account && ` of account ${account}`;
     if (arn === "*") return "Any principal with an access key for this cluster";
+    if (/^A(IDA|ROA)\w+$/.test(arn)) return arn.startsWith("AIDA") ? "Deleted user" : "Deleted role"; // the store shows its unique ID
     if (!account || what === "root") return `Principals of ${elsewhere ? "account " + account : account ? "this account" : "account " + arn} whose policies allow it`;
     return [what.startsWith("user/") && !elsewhere ? link(name, "users", name) : name, elsewhere];
   };

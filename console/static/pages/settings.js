@@ -1,7 +1,7 @@
 // The settings that all nodes and sidecars share.
 
 import { may, v1 } from "../api.js";
-import { asSeen, form, times } from "../form.js";
+import { asSeen, dialog, form, times, wrong } from "../form.js";
 import { settingLabels } from "../settinglabels.js";
 import { facts, number, section, span, tell, title } from "../view.js";
 import { serviceControl } from "../components/servicecontrol.js";
@@ -40,7 +40,29 @@ const said = (value, say) => (say ? say(value) : value ? "Yes" : "No");
 function field(name, value, [meaning, say]) {
   const label = settingLabels[name];
   if (!say) return { name, label, hint: meaning, options: answers, chosen: String(value) };
-  return { name, label, hint: meaning, ...(say === seconds ? { units: times } : { type: "number", min: 0, required: true }), value };
+  return { name, label, hint: meaning, ...(say === seconds ? { units: times } : { type: "number", min: 1, max: 1e6 }), required: name !== "key_max_age", value };
+}
+
+const withLabels = (text) => text.replace(/\b[a-z]+(_[a-z]+)+\b/g, (name) => settingLabels[name]?.toLowerCase() || name);
+
+// atField rewords the store's error about the range of a setting, with its label and unit.
+function atField(error) {
+  const [, name, least, most] = /^The setting (\w+) is \d+; it must be between (\d+) and (\d+)/.exec(error.message) || [];
+  const [, say] = Object.assign({}, ...Object.values(known))[name] || [];
+  throw say ? wrong(name, `${settingLabels[name]} must be between ${say(Number(least) || 1)} and ${say(Number(most))}.`) : error;
+}
+
+// save changes settings. If that would stop access keys, it asks first.
+async function save(body, readEtag) {
+  const most = 2 ** 32 - 1; // the store cannot read a larger number, and rejects this one with the setting's range
+  for (const [name, value] of Object.entries(body)) if (value > most) body[name] = most;
+  const send = (options) => v1("PATCH", ["settings"], { body, ...options }).catch(atField);
+  const { told } = body.key_max_age ? await send({ parameters: { dry_run: true } }) : {};
+  const isConfirmed = !told || await dialog({
+    title: `Expire keys after ${span(body.key_max_age)}?`, text: withLabels(told.replace("Warning: ", "")), verb: "Expire the keys", danger: true, run: () => {},
+  });
+  if (!isConfirmed) throw new Error("Nothing was saved.");
+  return send({ seen: await readEtag() });
 }
 
 const group = (about, settings) => section(about, async (_, again) => {
@@ -50,12 +72,9 @@ const group = (about, settings) => section(about, async (_, again) => {
     fields: names.map((name) => field(name, current[name], settings[name])), verb: "Save",
     run: async (given) => {
       const changed = names.filter((name) => String(given[name] || 0) !== String(current[name] || 0)), of = (now) => changed.map((name) => now[name]);
-      let saved;
-      if (changed.length) {
-        const seen = await asSeen(of(current), () => v1("GET", ["settings"]), of);
-        saved = await v1("PATCH", ["settings"], { seen, body: Object.fromEntries(changed.map((name) => [name, JSON.parse(given[name] || "0")])) });
-      }
-      tell(["Saved. It applies to all nodes and gateways.", saved?.told].filter(Boolean).join(" "));
+      const body = Object.fromEntries(changed.map((name) => [name, JSON.parse(given[name] || "0")]));
+      const saved = changed.length > 0 && await save(body, () => asSeen(of(current), () => v1("GET", ["settings"]), of));
+      tell(["Saved. It applies to all nodes and gateways.", saved.told && withLabels(saved.told)].filter(Boolean).join(" "));
       again();
     },
   });

@@ -3,13 +3,17 @@
 import { all, list, may, now, v1, who } from "../api.js";
 import { bars } from "../chart.js";
 import { finder } from "../finder.js";
-import { byDay, days, describeGaps, describeMerged, lines, mergedName, months, titles } from "../sums.js";
+import { byDay, byPrincipal, days, describeGaps, describeMerged, lines, mergedName, months, titles } from "../sums.js";
 import { csvOf, save } from "../table.js";
 import { button, code, element, keep, link, many, note, number, section, shortDate, size, tell, title } from "../view.js";
+import { findDeletedName } from "../components/accountnames.js";
+import { caller } from "../components/changelog.js";
 import { limited, quotaTable, warnings } from "../components/quotas.js";
 
 const inUTC = (time, style) => new Date(time).toLocaleDateString(undefined, { timeZone: "UTC", ...style });
 const date = (day) => shortDate(day, "UTC");
+
+const firstAccount = "First account";
 
 // everywhere reports whether the caller sees all accounts.
 const everywhere = () => who.operator && !who.session.account;
@@ -19,12 +23,13 @@ export function usage(month, account = "") {
   const chosenMonth = element("select", { id: "month" }, known.map((one) => element("option", { value: one, selected: one === month }, inUTC(one, { month: "long", year: "numeric" }))));
   const accounts = element("datalist", { id: "accounts" });
   const chosenAccount = everywhere() && element("input", { type: "search", id: "account", list: "accounts", placeholder: "All accounts", autocomplete: "off", spellcheck: "false", value: account });
-  const asked = () => ({ month: chosenMonth.value, account: chosenAccount ? chosenAccount.value.trim() : "" });
+  const idOf = (typed) => (typed === firstAccount ? who.account : typed);
+  const asked = () => ({ month: chosenMonth.value, account: chosenAccount ? idOf(chosenAccount.value.trim()) : "" });
 
   // Accounts are shown by their names, unless there are very many.
   const named = chosenAccount && may("doorward:ListAccounts") ? all(list(["accounts"], "accounts", { MaxItems: 1000 }), 1000).then((found) => {
-    found.forEach(({ id, name }) => names.set(id, name || "First account"));
-    accounts.replaceChildren(...found.map(({ id, name }) => element("option", { value: name || id })));
+    found.forEach(({ id, name }) => names.set(id, name || firstAccount));
+    accounts.replaceChildren(...[...names.values()].map((value) => element("option", { value })));
   }, () => {}) : undefined;
 
   const requests = section("Requests", async () => {
@@ -49,6 +54,8 @@ export function usage(month, account = "") {
 async function used({ month, account }, names) {
   const all = days(month), period = { from: all[0], to: all.at(-1), account };
   const { usage: rows, silent_nodes: silent = [], incomplete = [], merged = [] } = await v1("GET", ["usage"], { parameters: { ...period, per: "day", by: "account" } });
+  const unnamed = names.size ? new Set(rows.map((row) => row.account).filter((id) => !names.has(id))) : [];
+  for (const id of [...unnamed].slice(0, 20)) names.set(id, `${await findDeletedName(id) || id} (deleted)`);
   const sums = byDay(month, rows), chart = (name, count, say) => bars(name, sums.map((sum) => [sum.day, sum[count]]), say, date);
   return [
     silent.length > 0 && element("p", { class: "warning" }, `These nodes did not respond, so their data is missing: ${silent.join(", ")}.`),
@@ -56,7 +63,7 @@ async function used({ month, account }, names) {
     merged.length > 0 && element("p", { class: "warning" }, describeMerged(merged, names)),
     element("div", { class: "charts" }, chart("Requests", "requests", number), chart("Uploaded", "received_bytes", size), chart("Downloaded", "sent_bytes", size)),
     note("Days are in UTC. Requests through the gateway are counted for the account that owns the bucket."),
-    element("div", { class: "buttons" }, button("Download as CSV", () => download(month, account, incomplete))), rows.length > 0 && buckets(period, names),
+    element("div", { class: "buttons" }, button("Download as CSV", () => download(month, account, incomplete))), rows.length > 0 && breakdown(period, names),
   ];
 }
 
@@ -74,14 +81,35 @@ async function download(month, account, incomplete) {
   if (missing.length > 0) tell(missing.join(" "));
 }
 
+// breakdown lists the sums of a period by bucket or by user.
+function breakdown(period, names) {
+  const shown = element("div", {}, buckets(period, names)), onchange = ({ target }) => shown.replaceChildren({ buckets, users }[target.value](period, names));
+  return [element("div", { class: "search" }, element("label", { for: "by" }, "Sums"),
+    element("select", { id: "by", onchange }, element("option", { value: "buckets" }, "By bucket"), element("option", { value: "users" }, "By user"))), shown];
+}
+
+async function* principals(period) {
+  yield* byPrincipal(await all(list(["usage"], "usage", period)));
+}
+
+const nameOf = ({ principal }) => (principal === mergedName ? "Merged users" : caller(principal));
+
+const users = (period, names) => finder({
+  titles: ["User", ...(everywhere() ? ["Account"] : []), ...amountTitles], name: nameOf, empty: "None.", records: () => principals(period),
+  cells: (row) => [nameOf(row), ...(everywhere() ? [names.get(row.principal.split(":")[4]) || ""] : []), ...amounts(row)],
+});
+
+const amountTitles = ["Requests", "Successful", "Uploaded", "Downloaded"];
+const amounts = (row) => [number(row.requests), number(row.successes), size(row.received_bytes), size(row.sent_bytes)];
+
 const buckets = (period, names) => finder({
-  titles: ["Bucket", ...(everywhere() ? ["Account"] : []), "Requests", "Successful", "Uploaded", "Downloaded"], name: (b) => b.bucket, empty: "None.",
+  titles: ["Bucket", ...(everywhere() ? ["Account"] : []), ...amountTitles], name: (b) => b.bucket, empty: "None.",
   stored: true, records: ({ search }) => list(["usage"], "usage", { ...period, by: "bucket", search }),
   cells: (b) => [
     b.bucket === mergedName ? "Merged buckets" : b.bucket ? may("doorward:GetBucket") ? link(b.bucket, "buckets", b.bucket) : code(b.bucket)
       : "Denied or non-bucket requests",
     ...(everywhere() ? [may("doorward:GetAccount") ? link(names.get(b.account) || b.account, "accounts", b.account) : b.account] : []),
-    number(b.requests), number(b.successes), size(b.received_bytes), size(b.sent_bytes),
+    ...amounts(b),
   ],
 });
 

@@ -8,7 +8,7 @@ import { isFolder } from "./paths.js";
 import { runAll } from "./pool.js";
 import { moveOrCopy, rename } from "./transferdialog.js";
 import { deleteWarning } from "./versioning.js";
-import { restoreDeleted } from "./versions.js";
+import { purgeDeleted, restoreDeleted } from "./versions.js";
 
 /** @typedef {import("./paths.js").Entry} Entry */
 /** @typedef {import("./guard.js").Access} Access */
@@ -70,9 +70,19 @@ export function selectionActions(bucket, access, reload) {
  * Returns the actions on deleted files.
  * @param {string} bucket
  * @param {Access} access
+ * @param {boolean} mayPurge
  */
-export const deletedActions = (bucket, access) => (can(access, "write") ? [{
-  verb: "Restore",
-  text: "Each file is restored with the content that it had before it was deleted.",
-  run: (/** @type {Entry} */ { key }) => restoreDeleted(bucket, key),
-}] : []);
+export const deletedActions = (bucket, access, mayPurge) => [
+  ...(can(access, "write") ? [{
+    verb: "Restore",
+    text: "Each file is restored with the content that it had before it was deleted.",
+    run: (/** @type {Entry} */ { key }) => restoreDeleted(bucket, key),
+  }] : []),
+  ...(mayPurge ? [{
+    verb: "Delete permanently",
+    danger: true,
+    typed: "delete",
+    text: "All versions of these files are deleted. This cannot be undone.",
+    run: (/** @type {Entry} */ { key }) => purgeDeleted(bucket, key),
+  }] : []),
+];

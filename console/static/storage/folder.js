@@ -1,5 +1,6 @@
 // The view of one folder: its toolbar and its list of files.
 
+import { mayCall } from "../api.js";
 import { maySee } from "../components/holders.js";
 import { mayShare, share } from "../components/links.js";
 import { dialog } from "../form.js";
@@ -13,7 +14,7 @@ import {
 } from "../view.js";
 import { deletedActions, selectionActions } from "./actions.js";
 import { accessAt, accessDenied, can, missingPermissions } from "./guard.js";
-import { currentEntries, deletedEntries, searchSubfolders, sorted } from "./listing.js";
+import { currentEntries, deletedEntries, searchNames, sorted } from "./listing.js";
 import { findOwnFolder, ownerLabel } from "./owners.js";
 import { breadcrumbs, isFolder, pageOf } from "./paths.js";
 import { imageNames } from "./preview.js";
@@ -30,6 +31,7 @@ import { mayListVersions } from "./versions.js";
  * @property {string} prefix
  * @property {import("./guard.js").Access} access
  * @property {string[]} named paths below the folder that the user's policies name
+ * @property {boolean} mayPurge the user is allowed to delete versions
  * @property {HTMLInputElement} search
  * @property {HTMLSelectElement} show has the value "deleted" for deleted files
  * @property {Order} order
@@ -61,7 +63,9 @@ export function folderView(bucket, prefix) {
   const omissions = element("p", { class: "warning", hidden: true }, `This list is incomplete. ${omittedEntries}`);
   const view = element("section", { class: "objects", tabindex: -1 }, bar, omissions, table, footer);
 
-  Promise.all([accessAt(bucket, prefix), mayListVersions(bucket, prefix)]).then(([{ access, named }, hasVersions]) => {
+  const checks = Promise.all([accessAt(bucket, prefix), mayListVersions(bucket, prefix)]);
+  checks.then(async ([{ access, named }, hasVersions]) => {
+    const mayPurge = hasVersions && await mayCall("s3:DeleteObjectVersion", `arn:aws:s3:::${bucket}/${prefix}any-file`);
     const home = findOwnFolder(bucket, prefix);
     const hasOnlyHome = home && !can(access, "read") && named.every((path) => `${bucket}/${home}`.startsWith(path));
     if (hasOnlyHome && view.isConnected) {
@@ -71,7 +75,7 @@ export function folderView(bucket, prefix) {
     }
     /** @type {Folder} */
     const folder = {
-      bucket, prefix, access, named, search, show, view, omissions, table, footer,
+      bucket, prefix, access, named, mayPurge, search, show, view, omissions, table, footer,
       order: { column: "key", descending: false },
     };
     show.hidden = !hasVersions;
@@ -145,7 +149,8 @@ function load(folder) {
     if (!isCurrent()) return false;
     folder.omissions.hidden = !traits.isIncomplete;
     if (done) {
-      footer.replaceChildren(list.records.length || traits.isIncomplete ? "" : emptyState(folder));
+      if (start !== prefix && !showsDeleted) footer.replaceChildren(searchNames(bucket, prefix, folder.search.value));
+      else footer.replaceChildren(list.records.length || traits.isIncomplete ? "" : emptyState(folder));
       return false;
     }
     reading = undefined;
@@ -161,7 +166,9 @@ function load(folder) {
     return list.records;
   };
 
-  const actions = showsDeleted ? deletedActions(bucket, access) : selectionActions(bucket, access, reload);
+  const actions = showsDeleted
+    ? deletedActions(bucket, access, folder.mayPurge)
+    : selectionActions(bucket, access, reload);
   const chosen = selection((/** @type {Entry} */ { key }) => key.slice(prefix.length), actions, readAll, reload);
   const canShare = !showsDeleted && can(access, "read") && mayShare();
   const row = (/** @type {Entry} */ entry) =>
@@ -225,9 +232,8 @@ const chooseButton = ({ chooseFiles }) => chooseFiles && button("Choose files", 
 
 /** @param {Folder} folder */
 function emptyState(folder) {
-  const { bucket, prefix, search, show } = folder;
+  const { prefix, search, show } = folder;
   if (show.value) return note(search.value ? "No matches." : "No deleted files. They are kept only with versioning.");
-  if (search.value) return searchSubfolders(bucket, prefix, search.value);
   const text = folder.chooseFiles ? "Drop files anywhere on this page, or choose them." : "It has no files yet.";
   return empty("bucket", `This ${prefix ? "folder" : "bucket"} is empty`, text, chooseButton(folder));
 }

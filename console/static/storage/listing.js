@@ -42,7 +42,7 @@ export async function* currentEntries(bucket, prefix, named, expectsDenial, trai
  */
 export async function* deletedEntries(bucket, prefix) {
   for await (const page of versionsOf(bucket, prefix)) {
-    yield page.filter(({ key, latest, size }) => latest && size === undefined && !isFolder(key));
+    yield page.filter(({ latest, size }) => latest && size === undefined);
   }
 }
 
@@ -65,14 +65,19 @@ export async function* sorted(pages, { column, descending }, proceed) {
 }
 
 /**
- * Searches the names in all subfolders, after the folder itself had no match.
+ * Searches for the names that contain a text, in a folder and its subfolders. It omits the entries of the folder that
+ * begin with the text, because the list shows them.
  * @param {string} bucket
  * @param {string} prefix
  * @param {string} text
  * @returns {HTMLElement}
  */
-export function searchSubfolders(bucket, prefix, text) {
-  const results = element("div", {}, note("No matches in this folder. Searching subfolders…"));
+export function searchNames(bucket, prefix, text) {
+  const isListed = (/** @type {string} */ key) =>
+    key.startsWith(prefix + text) && !key.slice(prefix.length + text.length, -1).includes("/");
+  const isMatch = (/** @type {Entry} */ { key }) =>
+    !isListed(key) && baseName(key).toLowerCase().includes(text.toLowerCase());
+  const results = element("div", {}, note("Searching for other matches…"));
   const item = (/** @type {Entry} */ { key }) => element("li", {},
     icon(isFolder(key) ? "folder" : "file"),
     element("div", {}, link(key.slice(prefix.length), ...pageOf(bucket, key))));
@@ -81,13 +86,13 @@ export function searchSubfolders(bucket, prefix, text) {
     const found = [];
     let searched = 0;
     for await (const page of await mayList(bucket, prefix, "") ? objectsIn(bucket, prefix, "") : []) {
-      found.push(...page.filter(({ key }) => baseName(key).toLowerCase().includes(text.toLowerCase())));
+      found.push(...page.filter(isMatch));
       if ((searched += page.length) >= maxSearched || found.length >= maxFound) break;
     }
     results.replaceChildren(
-      note("No matches in this folder.",
-        searched >= maxSearched && ` Only the first ${number(maxSearched)} files were searched.`,
-        found.length > 0 && " In subfolders:"),
+      note(searched >= maxSearched && `Only the first ${number(maxSearched)} files were searched. `,
+        found.length >= maxFound && `Only the first ${maxFound} matches are shown. `,
+        found.length > 0 ? "Matches in this folder and its subfolders:" : "No further matches."),
       element("ul", { class: "lines-with" }, found.slice(0, maxFound).map(item)));
   };
   search().catch((error) => results.replaceChildren(problem(error)));

@@ -3,6 +3,7 @@
 import { bucketPolicy, may, mayCall, v1 } from "../api.js";
 import { findFolder } from "../components/pickers.js";
 import { dialog } from "../form.js";
+import { asFolder, describeAccess } from "../sentence.js";
 import { badge, button, code, element, listed, note, refresh, section } from "../view.js";
 import { placeOf } from "../words.js";
 
@@ -36,30 +37,36 @@ const writePolicy = (bucket, { policy, etag }, statements) => (statements.length
 const allowsAnyone = ({ Effect, Principal, NotPrincipal }) =>
   Effect === "Allow" && (!!NotPrincipal || Principal === "*" || [Principal?.AWS].flat().includes("*"));
 
-/** @param {Statement[]} statements */
-const describe = (statements) => element("ul", {}, statements.map(({ Action, Resource, Condition }) => element("li", {},
-  listed([Action || "All actions, with exceptions,"].flat()), " on ",
-  code([Resource || "*"].flat().map(placeOf).join(", ")),
-  Condition && ", under conditions")));
+/**
+ * @param {Statement[]} statements
+ * @param {(statement: Statement) => any} [tool]
+ */
+const describe = (statements, tool) => element("ul", {}, statements.map((statement) => element("li", {},
+  listed([statement.Action || "All actions, with exceptions,"].flat()), " on ",
+  code([statement.Resource || "*"].flat().map(placeOf).join(", ")),
+  statement.Condition && ", under conditions", " ", tool?.(statement))));
 
 /**
  * Removes the statements that allow access to any caller.
  * @param {string} bucket
  * @param {() => void} again
+ * @param {Statement} [only] the one statement to remove
  */
-export async function disablePublicAccess(bucket, again) {
+export async function disablePublicAccess(bucket, again, only) {
   const read = await readPolicy(bucket);
+  const isRemoved = (/** @type {Statement} */ statement) =>
+    allowsAnyone(statement) && (!only || JSON.stringify(statement) === JSON.stringify(only));
   return dialog({
     title: `Disable public access to ${bucket}?`,
     text: [
       "These permissions for anonymous callers are removed from the bucket policy. Its other statements are kept.",
-      describe(read.statements.filter(allowsAnyone)),
+      describe(read.statements.filter(isRemoved)),
     ],
     verb: "Disable",
     danger: true,
     again,
-    done: "Public access is disabled.",
-    run: () => writePolicy(bucket, read, read.statements.filter((statement) => !allowsAnyone(statement))),
+    done: only ? "Removed." : "Public access is disabled.",
+    run: () => writePolicy(bucket, read, read.statements.filter((statement) => !isRemoved(statement))),
   });
 }
 
@@ -72,8 +79,10 @@ const enablePublicAccess = (bucket) => dialog({
   danger: true,
   again: refresh,
   done: "Public access is enabled.",
-  run: async ({ prefix }) => {
-    const read = await readPolicy(bucket), folder = prefix.replace(/^\/+/, "").replace(/[^/]$/, "$&/");
+  request: ({ prefix }) => asFolder(prefix),
+  sentence: (folder) => describeAccess("Anyone", "download the files in", folder ? `${bucket}/${folder}` : bucket),
+  run: async (folder) => {
+    const read = await readPolicy(bucket);
     if (/[*?$]/.test(folder) && read.policy.Version !== "2012-10-17") {
       throw new Error("The version of the bucket policy cannot express this folder name. Change it to 2012-10-17.");
     }
@@ -89,15 +98,19 @@ const enablePublicAccess = (bucket) => dialog({
  */
 export const publicAccessSetting = (bucket) => section("Public access", async () => {
   const open = (await readPolicy(bucket)).statements.filter(allowsAnyone);
-  const change = open.length
-    ? button("Disable public access", () => disablePublicAccess(bucket, refresh))
-    : button("Enable public access", () => enablePublicAccess(bucket));
+  const mayChange = await mayCall("s3:PutBucketPolicy", `arn:aws:s3:::${bucket}`);
+  const change = [
+    button(open.length ? "Add a public folder" : "Enable public access", () => enablePublicAccess(bucket)),
+    open.length > 0 && button("Disable public access", () => disablePublicAccess(bucket, refresh)),
+  ];
+  const removal = (/** @type {Statement} */ statement) =>
+    mayChange && open.length > 1 && button("Remove", () => disablePublicAccess(bucket, refresh, statement), "inline");
   const isBlocked = open.length > 0 && may("doorward:GetBucket") && !(await v1("GET", ["buckets", bucket])).public;
   return [
     open.length
-      ? [element("p", {}, badge("Enabled", "warn"), " The bucket policy allows anyone:"), describe(open)]
+      ? [element("p", {}, badge("Enabled", "warn"), " The bucket policy allows anyone:"), describe(open, removal)]
       : element("p", {}, badge("Off"), " Only users with access, and their links, can open files."),
     isBlocked && note("A condition, a Deny statement or a public access block currently restricts this."),
-    await mayCall("s3:PutBucketPolicy", `arn:aws:s3:::${bucket}`) && element("div", { class: "buttons" }, change),
+    mayChange && element("div", { class: "buttons" }, change),
   ];
 });

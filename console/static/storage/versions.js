@@ -1,7 +1,7 @@
 // Earlier versions of a file, and the restoration of deleted files.
 
-import { mayCall } from "../api.js";
-import { versionsOf } from "../s3.js";
+import { mayCall, own } from "../api.js";
+import { s3, versionsOf } from "../s3.js";
 import { table } from "../table.js";
 import { badge, button, note, renew, section, size, tell, when } from "../view.js";
 import { downloadFile } from "./download.js";
@@ -53,6 +53,17 @@ export async function restoreDeleted(bucket, key) {
   const version = (await listVersions(bucket, key)).find(({ size }) => size !== undefined);
   if (!version) throw new Error("No earlier version exists.");
   if (!version.latest) await restoreVersion(bucket, version);
+}
+
+/**
+ * Deletes all versions of a deleted file. The newest delete marker is last, so an interruption restores nothing.
+ * @param {string} bucket
+ * @param {string} key
+ */
+export async function purgeDeleted(bucket, key) {
+  const versions = await listVersions(bucket, key);
+  if (versions[0]?.size !== undefined) throw new Error("The file exists again, and was not deleted.");
+  for (const { id } of versions.reverse()) await own(() => s3("DELETE", bucket, key, { parameters: { versionId: id } }));
 }
 
 /**
