@@ -1,6 +1,7 @@
 package fileset
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -20,6 +21,21 @@ import (
 
 // maxFile bounds one file, in bytes.
 const maxFile = 64 << 20
+
+// maxValues bounds the values of one file. A parser needs up to a kilobyte for each, and a set of the largest size has fewer.
+const maxValues = 1_200_000
+
+// checkValues rejects a text with too many values, by the separators that can begin one.
+func checkValues(text []byte, separators ...string) error {
+	count := 0
+	for _, separator := range separators {
+		count += bytes.Count(text, []byte(separator))
+	}
+	if count > maxValues {
+		return errors.New("it has more than a million values: split it into several files")
+	}
+	return nil
+}
 
 // Read returns the identities of a file, or of every .yaml, .yml and .json file below a
 // directory; - is standard input. Files and directories whose names begin with a point are passed over.
@@ -127,6 +143,9 @@ func readJSON(text []byte) ([]portable.Document, error) {
 	if err := textfile.CheckDepth(text); err != nil {
 		return nil, err
 	}
+	if err := checkValues(text, ",", "[", "{"); err != nil {
+		return nil, err
+	}
 	if standard, err := hujson.Standardize(slices.Clone(text)); err == nil {
 		text = standard // of the same length
 	}
@@ -148,6 +167,9 @@ func decode(text []byte, at func(offset int) textfile.Position) (d portable.Docu
 
 func readYAML(text []byte) (parts []portable.Document, err error) {
 	if err := textfile.Valid(text); err != nil {
+		return nil, err
+	}
+	if err := checkValues(text, ",", "[", "{", "\n", "- ", "? "); err != nil {
 		return nil, err
 	}
 	documents, err := translate(text)

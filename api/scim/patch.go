@@ -42,6 +42,39 @@ func ParsePatch(body []byte) ([]Operation, error) {
 	return message.Operations, nil
 }
 
+// maxValues is the maximum number of JSON values in the operations on attributes. The stored attributes have room for fewer, and the
+// time of an operation grows with the square of its values.
+const maxValues = 4000
+
+// ApplyAll applies operations in order.
+func (r Resource) ApplyAll(operations []Operation) error {
+	values := 0
+	for _, op := range operations {
+		values += countValues(op.Value)
+	}
+	if values > maxValues {
+		return &Error{400, "invalidValue", "A PATCH can have at most 4,000 values besides members."}
+	}
+	for _, op := range operations {
+		if err := r.Apply(op); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func countValues(v any) int {
+	n := 1
+	for _, member := range asObject(v) {
+		n += countValues(member)
+	}
+	list, _ := v.([]any)
+	for _, item := range list {
+		n += countValues(item)
+	}
+	return n
+}
+
 // Apply applies an operation to a resource. The resource may then share values with the operation.
 func (r Resource) Apply(op Operation) error {
 	if op.Path == "" {

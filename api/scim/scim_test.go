@@ -97,7 +97,8 @@ func TestMembers(t *testing.T) {
 			t.Fatal(err)
 		}
 		has := map[string]bool{"a": true, "b": true, "c": true}
-		only, err := ops[0].Members(has)
+		effect, only, err := ops[0].TakeMembers()
+		effect.Apply(has)
 		if got := strings.Join(slices.Sorted(maps.Keys(has)), " "); got != want || err != nil || only == strings.Contains(change, "displayName") {
 			t.Errorf("%s leaves %q, want %q (%v, %v)", change, got, want, only, err)
 		}
@@ -120,7 +121,7 @@ func FuzzPatch(f *testing.F) {
 		for _, op := range ops {
 			_ = r.Apply(op)
 			op.Path = path
-			_, _ = op.Members(map[string]bool{"a": true})
+			_, _, _ = op.TakeMembers()
 			if r.Apply(op) != nil {
 				continue
 			}

@@ -29,7 +29,7 @@ var (
 	DetachFromAll = Call[PolicyToDetach, Detached]{route("POST /v1/policies/detach", "iam:ListEntitiesForPolicy",
 		"detach a managed `policy`, given by ARN, from all users, groups and roles, which needs `iam:DetachUserPolicy`, `iam:DetachGroupPolicy` or `iam:DetachRolePolicy` on each; returns the number of attachments removed (`detached`)")}
 	CheckPolicy = Call[Draft, Remarks]{question("POST /v1/policies/check", "iam:SimulateCustomPolicy",
-		"validate a `document` of a `kind` (`identity`, `session`, `boundary`, `bucket`, `trust`, `service-control`) without saving it. Returns the `problem` or `warnings` that saving would produce, and how the document differs from the one that it `replaces`, with an example")}
+		"validate a `document` of a `kind` (`identity`, `session`, `boundary`, `bucket`, `trust`, `service-control`) without saving it. Returns the `problem` or `warnings` that saving would produce, and how the document differs from the one that it `replaces`, with an example. Documents above 20,480 characters are not compared")}
 )
 
 // Entity holds the fields that users, groups and roles have in common in a list.

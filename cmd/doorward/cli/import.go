@@ -191,11 +191,18 @@ func (a *app) fileOf(name string, most int64) ([]byte, error) {
 	if info.IsDir() {
 		return packed(name)
 	}
-	var content bytes.Buffer
-	content.Grow(int(min(info.Size(), most)) + bytes.MinRead) // a large file is read without copies
+	tooLarge := fmt.Errorf("%s is larger than %d bytes", name, most)
+	if info.Size() > most {
+		return nil, tooLarge
+	}
+	size := info.Size()
+	if !info.Mode().IsRegular() { // pages that a pipe does not fill take no memory
+		size = most
+	}
+	content := bytes.NewBuffer(make([]byte, 0, size+1+bytes.MinRead)) // growing it would triple the memory
 	_, err = content.ReadFrom(io.LimitReader(f, most+1))
-	if err == nil && int64(content.Len()) > most {
-		err = fmt.Errorf("%s is larger than %d bytes", name, most)
+	if int64(content.Len()) > most {
+		return nil, tooLarge
 	}
 	return content.Bytes(), err
 }
