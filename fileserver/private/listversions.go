@@ -13,6 +13,9 @@ import (
 	"github.com/doorward/doorward/fileserver/internal/listing"
 )
 
+// noncurrentAttributes are the [listedAttributes] of a noncurrent version, whose ID is its name.
+var noncurrentAttributes = []string{etagAttribute, stampAttribute, checksumsAttribute, deleteMarkerAttribute}
+
 // versionPage collects the versions and delete markers of a page.
 type versionPage struct {
 	walker
@@ -68,7 +71,7 @@ func (p *versionPage) addVersions(current *file, after string) error {
 		}
 		version := current
 		if id != current.versionID() {
-			version, err = p.loadFile(dir.child(id), listedAttributes...)
+			version, err = p.loadFile(dir.child(id), noncurrentAttributes...)
 		}
 		if version != nil {
 			err = p.addVersion(current.key, version)
