@@ -3,6 +3,7 @@ package bench
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"encoding/xml"
 	"fmt"
 	"io"
@@ -70,6 +71,7 @@ func (a *API) signed(service sigv4.Service, action string, parameters []string) 
 	}
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded; charset=utf-8")
 	r.Header.Set("User-Agent", "doorward-bench")
+	r.Header.Set("Amz-Sdk-Invocation-Id", rand.Text())
 	if err := signer.Sign(r, sigv4.HexBody([]byte(body)), iam.At(time.Now())); err != nil {
 		return nil, err
 	}

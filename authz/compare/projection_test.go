@@ -1,6 +1,8 @@
 package compare
 
 import (
+	"encoding/json"
+	"errors"
 	"strings"
 	"testing"
 
@@ -46,4 +48,13 @@ func TestSkippingUnchangedCallersKeepsTheVerdict(t *testing.T) {
 			t.Errorf("the verdict is %v, but with all callers wider is %v and narrower %v", r.Verdict, wider, narrower)
 		}
 	})
+}
+
+func TestAReportSurvivesJSON(t *testing.T) {
+	sent := Compare(document(t, policy.Resource, to(alice, "")), document(t, policy.Resource, to(`'*'`, ""))).Report()
+	text, err := json.Marshal(sent)
+	var received Report
+	if err := errors.Join(err, json.Unmarshal(text, &received)); err != nil || received.Verdict != Wider || received.Wider == nil {
+		t.Errorf("%s becomes %+v, %v", text, received, err)
+	}
 }

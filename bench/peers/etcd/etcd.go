@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -30,6 +31,8 @@ type Cluster struct {
 	Version string
 	runs    []*process.Process
 	clients []*clientv3.Client // to the leader
+
+	follower *clientv3.Client
 
 	addresses [nodes]string // for clients
 	starts    [nodes]func() (*process.Process, error)
@@ -81,7 +84,8 @@ func Start(ctx context.Context, program, dir string, connections int) (_ *Cluste
 		}
 		c.clients = append(c.clients, to)
 	}
-	return c, nil
+	c.follower, err = connect(clients[(slices.Index(clients[:], leader)+1)%nodes])
+	return c, err
 }
 
 // gRPC's logger can be set only before the first connection.
@@ -121,17 +125,25 @@ func (c *Cluster) leader(ctx context.Context, addresses []string) (leader string
 }
 
 // Door writes a key that is new each time.
-func (c *Cluster) Door(ctx context.Context) bench.Door {
+func (c *Cluster) Door(ctx context.Context) bench.Door { return newDoor(ctx, c.clients...) }
+
+// FollowerDoor is [Cluster.Door] at a follower.
+func (c *Cluster) FollowerDoor(ctx context.Context) bench.Door { return newDoor(ctx, c.follower) }
+
+func newDoor(ctx context.Context, clients ...*clientv3.Client) bench.Door {
 	var n atomic.Uint64
 	run, value := rand.Text()[:6], string(make([]byte, valueSize))
 	return bench.Door{Name: "etcd", Ask: func(worker int, _ uint64) error {
-		_, err := c.clients[worker%len(c.clients)].Put(ctx, fmt.Sprintf("bench-%s-%d", run, n.Add(1)), value)
+		_, err := clients[worker%len(clients)].Put(ctx, fmt.Sprintf("bench-%s-%d", run, n.Add(1)), value)
 		return err
 	}}
 }
 
 // Close ends the cluster.
 func (c *Cluster) Close() (err error) {
+	if c.follower != nil {
+		err = c.follower.Close()
+	}
 	for _, to := range c.clients {
 		err = errors.Join(err, to.Close())
 	}

@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/doorward/doorward/api/client"
@@ -29,7 +30,7 @@ import (
 )
 
 // user is not the root user of any server.
-var user = sigv4.Credentials{AccessKeyID: "alice", Secret: "Only-for-loopback-1"}
+var user = sigv4.Credentials{AccessKeyID: "alice", Secret: UserSecret}
 
 // Stacks starts complete S3 services as their users reach them: with TLS, at a loopback address, and with a user's key.
 type Stacks struct {
@@ -183,7 +184,7 @@ func addUser(ctx context.Context, c *client.Client) error {
 	ids := &portable.POSIX{UID: new(uint32(FirstUID)), GID: new(uint32(gid))}
 	_, _, err := client.Do(ctx, c, v1.CreateUser, v1.NewUserWith{
 		NewUser: v1.NewUser{Name: string(user.AccessKeyID), SecretKey: user.Secret, POSIX: ids},
-		Grants:  []v1.Grant{{Bucket: "bench", Access: []string{"read", "write"}}, {Bucket: versionedBucket, Access: []string{"read", "write", "delete"}}},
+		Grants:  []v1.Grant{{Bucket: "bench", Access: []string{"read", "write"}}, {Bucket: versionedBucket, Access: []string{"read", "write", "delete", "versions"}}},
 	})
 	return err
 }
@@ -217,19 +218,36 @@ func (s *Stacks) StartMinIO(ctx context.Context, program string, env ...string) 
 	if err != nil {
 		return nil, err
 	}
-	body, err := minio.Seal(key.Secret, fmt.Appendf(nil, `{"secretKey":%q,"status":"enabled"}`, user.Secret), rand.Reader)
-	if err != nil {
-		return nil, err
-	}
 	name := string(user.AccessKeyID)
 	err = server.Until(ctx, func() error {
-		return errors.Join(server.administer(ctx, "add-user?accessKey="+name, body),
-			server.administer(ctx, "set-user-or-group-policy?policyName=readwrite&isGroup=false&userOrGroup="+name, nil))
+		return errors.Join(server.AddMinIOUser(ctx, name), server.AttachMinIOPolicy(ctx, name))
 	})
 	if err != nil {
 		return nil, err
 	}
 	return server, server.await(ctx, http.MethodPut)
+}
+
+// sealedSecret is the body of add-user. Sealing it takes as long as the call.
+var sealedSecret = sync.OnceValues(func() ([]byte, error) {
+	return minio.Seal(key.Secret, fmt.Appendf(nil, `{"secretKey":%q,"status":"enabled"}`, user.Secret), rand.Reader)
+})
+
+// UserSecret is the secret key of every user.
+const UserSecret = "Only-for-loopback-1"
+
+// AddMinIOUser creates a user with [UserSecret].
+func (s *Server) AddMinIOUser(ctx context.Context, name string) error {
+	body, err := sealedSecret()
+	if err != nil {
+		return err
+	}
+	return s.administer(ctx, "add-user?accessKey="+name, body)
+}
+
+// AttachMinIOPolicy attaches the policy readwrite to a user.
+func (s *Server) AttachMinIOPolicy(ctx context.Context, name string) error {
+	return s.administer(ctx, "set-user-or-group-policy?policyName=readwrite&isGroup=false&userOrGroup="+name, nil)
 }
 
 // administer calls MinIO's admin API as the root user.

@@ -32,9 +32,10 @@ type part struct {
 var parts = []part{
 	{"decision", decisionSection}, {"policies", policySection}, {"requests", requestSection}, {"caches", cacheSection}, {"authz", authzSection},
 	{"datapath", dataPathSection}, {"deployed", deployedSection}, {"flood", floodSection},
-	{"stack", stackSection}, {"idle", idleSection}, {"files", filesSection}, {"synced", syncedSection},
+	{"stack", stackSection}, {"versions", versionSection}, {"idle", idleSection}, {"files", filesSection}, {"synced", syncedSection},
 	{"waits", waitSection}, {"used", usedSection}, {"tenfold", tenfoldSection},
-	{"write", writeSection}, {"overload", overloadSection}, {"burst", burstSection},
+	{"write", writeSection}, {"changes", changeSection}, {"calls", callSection}, {"large", largeSection},
+	{"overload", overloadSection}, {"burst", burstSection},
 	{"failover", failoverSection}, {"fleet", fleetSection}, {"scale", scaleSection},
 }
 
