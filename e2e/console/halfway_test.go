@@ -25,7 +25,7 @@ func TestActionsEndWholeAtLimits(t *testing.T) {
 			b.check(name)
 		}
 		b.press("Attach")
-		b.see("The limit for policies per user is 2. Nothing was changed.")
+		b.see("The limit for policies per entity is 2. Nothing was changed.")
 		b.press("Cancel")
 		if shown := s.doorward(t, "user", "show", "ida"); !strings.Contains(shown, "readonly") || strings.Contains(shown, "write") {
 			t.Errorf("after the failure:\n%s", shown)
@@ -106,12 +106,13 @@ func TestActionsEndWholeAtLimits(t *testing.T) {
 		for i := range 10 {
 			s.doorward(t, "user", "create", fmt.Sprint("zoe", i), "--policy", "readonly")
 		}
+		s.doorward(t, "user", "create", "zoya", "--secret-key-file", s.file(t, password), "--policy", "administrator")
 		b.visit("#/review")
 		b.check("Select all")
 		b.press("Revoke")
 		b.see("The selection includes your own permissions.")
 		b.press("Revoke")
-		b.see("Done.")
+		b.see("1 of 14 failed. nora: administrator") // she is the last administrator by then
 		if left := s.doorward(t, "review"); strings.Contains(left, "readonly") {
 			t.Errorf("the review is left with\n%s", left)
 		}

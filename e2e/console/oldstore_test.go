@@ -3,6 +3,7 @@ package console
 import (
 	"crypto/sha256"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -12,7 +13,9 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cluster"
+	"github.com/doorward/doorward/embed"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/frontend"
@@ -25,6 +28,7 @@ const day = 24 * time.Hour
 type clockedStore struct {
 	store
 	offset     *atomic.Int64
+	node       *cluster.Node
 	authorizer *sidecar.Authorizer
 }
 
@@ -32,13 +36,19 @@ func startClocked(t *testing.T, offset time.Duration) clockedStore {
 	t.Parallel()
 	s := clockedStore{offset: new(atomic.Int64)}
 	s.offset.Store(int64(offset))
-	running := storetest.New(t, storetest.Config{Node: func(c *cluster.Config) { c.Now = s.now }})
+	running := storetest.New(t, storetest.Config{Node: func(c *cluster.Config) {
+		storetest.WithPeerPort(c)
+		c.Now = s.now
+	}})
 	config := sidecar.DefaultConfig()
 	config.Now = s.now
-	var err error
-	if s.authorizer, err = running.StartSidecar(config); err != nil {
+	host, err := embed.Open(t.Context(), embed.Config{Nodes: []string{running.Node}, State: t.TempDir(), Plain: true, Authorizer: &config, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
 		t.Fatal(err)
 	}
+	following := service.Start("sidecar", host.Run)
+	t.Cleanup(func() { _ = following.Stop() })
+	s.node, s.authorizer = running.Cluster, host.Authorizer()
 	proxied := httptest.NewServer(frontend.New(frontend.Config{Proxy: &frontend.Nginx}, s.authorizer))
 	t.Cleanup(proxied.Close)
 	s.store = store{Endpoint: running.URL, HTTP: proxied.URL, AccessKeyID: string(running.Root.AccessKeyID), SecretAccessKey: running.Root.Secret}
@@ -84,8 +94,14 @@ func startOldStore(t *testing.T) clockedStore {
 		s.post(t, "/v1/users", `{"name":"`+name+`","secret_key":"`+password+`","grants":[{"bucket":"photos","access":["read"]}]}`)
 		s.wantRead(t, http.StatusOK, name, "/photos/a")
 	}
+	first := iam.At(s.now())
 	s.offset.Store(0)
 	s.wantRead(t, http.StatusOK, "busy", "/photos/a")
+	s.node.RecordUses([]iam.Use{{Key: "idle", Time: first}, {Key: "busy", Time: iam.At(s.now())}}) // a sidecar reports them once an hour
+	wait.Until(t, "the uses are recorded", func() bool {
+		key, _ := s.node.View().AccessKey("busy")
+		return key.LastUsed > first
+	})
 	return s
 }
 
@@ -110,7 +126,7 @@ func TestPagesOfAnOldStore(t *testing.T) {
 		b.visit("#/keys?show=unused")
 		b.wantListed([]string{"idle", "100 days ago"}, "busy")
 		b.visit("#/unused")
-		b.wantListed([]string{"of idle", "s3:GetObject last used"})
+		b.wantListed([]string{"of idle", "s3:GetObject"})
 	})
 	b.part("usage is split at midnight in UTC", func(*testing.T) {
 		b.visit("#/usage/" + midnight.Add(-time.Hour).Format("2006-01"))

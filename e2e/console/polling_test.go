@@ -40,7 +40,7 @@ func TestAnOpenClusterPageShowsFailures(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.seeAfterPolling(`Disconnected\s+\d+\s+([2-9]|\d\d)\.\d s ago`)
-	if out, err := f.Doorward(t.Context(), 0, "sidecars"); err != nil || !regexp.MustCompile(`no +\d+ +\d+ +[\dm.]+\ds `).MatchString(out) {
+	if out, err := f.Doorward(t.Context(), 0, "status", "--sidecars"); err != nil || !regexp.MustCompile(`no +\d+ +\d+ +[\dm.]+\ds `).MatchString(out) {
 		t.Errorf("the staleness of a stopped sidecar is below a second: %s, %v", out, err)
 	}
 	if err := f.StopNode(2); err != nil {

@@ -75,7 +75,8 @@ func TestDialogsDoWhatTheirSentencesSay(t *testing.T) {
 			b.see("Access requests for docs/hr/ will be approved by " + added[1])
 			b.press("Save")
 		}
-		b.see("ida and max")
+		s.has(t, `"max"`, "bucket", "approvers", "docs")
+		s.has(t, `"ida"`, "bucket", "approvers", "docs")
 		b.press("Edit")
 		if b.run(`return (await field("Folder")).readOnly`) != true {
 			t.Error("an edit can leave the old folder's approvers in force")
@@ -170,8 +171,8 @@ func TestBucketNamesAreLookedUp(t *testing.T) {
 			links[key] = strings.Fields(printed[strings.Index(printed, "http://"):])[0]
 			wantLink(t, links[key], true)
 		}
-		s.object(t, "DELETE", "old/f", "", "")
-		s.object(t, "DELETE", "old/folder/", "", "")
+		s.send(t, "DELETE", "old/f", "", "")
+		s.send(t, "DELETE", "old/folder/", "", "")
 
 		b.openFolder("old", "")
 		b.fill("Show", "deleted")

@@ -359,7 +359,7 @@ func TestNoObjectIsLost(t *testing.T) {
 
 	b.part("a file replaces one that the list does not show", func(t *testing.T) {
 		b.fill("File name prefix", "z")
-		b.see("No matches in this folder.")
+		b.see("No further matches.")
 		b.drop(files[0])
 		b.see("Replace a.txt?")
 		b.press("Cancel")

@@ -39,6 +39,9 @@ func (b *browser) exportedColumn(name string) (cells []string) {
 func TestListsAndChecksAgreeWithTheGateway(t *testing.T) {
 	users := []string{"whole", "folder", "temporary", "outsider"}
 	s, b := startDocs(t, users...)
+	s.doorward(t, "activity", "enable")
+	s.putFiles(t, "data", "")
+	waitForLog(t, s, s)
 	s.putFiles(t, "other", "", "other/x", "x", "docs/report.pdf", "r", "docs/q1-report.pdf", "q")
 	s.grantRead(t, "whole", "docs")
 	s.grantRead(t, "whole", "other")
@@ -47,7 +50,7 @@ func TestListsAndChecksAgreeWithTheGateway(t *testing.T) {
 	s.grantRead(t, "outsider", "other")
 	s.doorward(t, "user", "attach", "outsider", "self-service")
 	s.asUser("outsider").doorward(t, "link", "create", "s3://other/x")
-	s.object(t, "PUT", "docs", "?policy", `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::docs/pub/*"}]}`)
+	s.send(t, "PUT", "docs", "?policy", `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::docs/pub/*"}]}`)
 	s.asUser("whole").wantStatus(t, http.StatusOK, "docs/hr/a")
 
 	b.part("the review tells buckets apart", func(t *testing.T) {
@@ -108,7 +111,6 @@ func TestListsAndChecksAgreeWithTheGateway(t *testing.T) {
 		b.see("q1-report.pdf")
 	})
 	b.part("the log of requests is filtered by prefix and user", func(t *testing.T) {
-		waitForLog(t, s, s)
 		b.visit("#/s3-requests")
 		b.fill("Bucket or bucket/prefix", "docs/it/")
 		b.fill("User name", "outsider")
