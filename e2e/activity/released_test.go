@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/cluster/activity"
+	"github.com/doorward/doorward/cluster/lastaccess"
 	"github.com/doorward/doorward/e2e/clients"
 	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/iam"
@@ -83,7 +83,7 @@ func TestFilesOf81a96e48Open(t *testing.T) {
 
 // checkArchivedSummary opens the access summary on the day after it was written, because a node discards old rows.
 func checkArchivedSummary(t *testing.T, dir string) {
-	service := must(activity.Open(activity.Config{
+	service := must(lastaccess.Open(lastaccess.Config{
 		Dir: dir, Log: slog.Default(), Others: func() []raft.Member { return nil },
 		Now: func() time.Time { return time.Date(2027, 1, 6, 0, 0, 0, 0, time.UTC) },
 	}))
