@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestNobodyGetsTheNumberOfADeletedAccount: bucket policies may still let it in.
-func TestNobodyGetsTheNumberOfADeletedAccount(t *testing.T) {
+// TestDeletedAccountNumberIsNotReused: bucket policies may still let it in.
+func TestDeletedAccountNumberIsNotReused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.tenant("mia", allow("*", "*"))

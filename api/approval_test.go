@@ -63,8 +63,8 @@ func TestAccessIsAskedForAndGiven(t *testing.T) {
 	w.want(w.json(ann, "POST", "/v1/access-requests/"+withdrawn+"/approve", `{}`), 400, "UnmodifiableEntity")
 }
 
-// TestNobodyGainsByAsking has a row for each who could get more by a request than others meant to give.
-func TestNobodyGainsByAsking(t *testing.T) {
+// TestAccessRequestGrantsNoMoreThanIntended has a row for each who could get more by a request than others meant to give.
+func TestAccessRequestGrantsNoMoreThanIntended(t *testing.T) {
 	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	const denied = "AccessDenied"
@@ -178,8 +178,8 @@ func TestAnAdministratorForAnHourAgreesForAnHour(t *testing.T) {
 	w.want(w.json(adam, "POST", "/v1/access-requests/"+w.ask(zoe, someReads)+"/approve", `{}`), 403, "AccessDenied")
 }
 
-// TestNobodyAgreesForLongerThanTheOwnRight: what is given ends with the membership by which somebody may agree.
-func TestNobodyAgreesForLongerThanTheOwnRight(t *testing.T) {
+// TestApprovalExpiresWithApproversPermission: what is given ends with the membership by which somebody may agree.
+func TestApprovalExpiresWithApproversPermission(t *testing.T) {
 	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	end := w.now().Add(time.Hour).UTC().Truncate(time.Second).Format(time.RFC3339)
@@ -312,8 +312,8 @@ func TestLookingAtRequestsIsNoUse(t *testing.T) {
 	}
 }
 
-// TestWhoAgreesSeesWhatAskingChanges, also if something else denies it.
-func TestWhoAgreesSeesWhatAskingChanges(t *testing.T) {
+// TestApproverSeesEffectOfAccessRequest, also if something else denies it.
+func TestApproverSeesEffectOfAccessRequest(t *testing.T) {
 	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	id := w.ask(zoe, `{"resource":"s3://photos/2026/","access":["read","write"]}`)
@@ -351,7 +351,7 @@ func TestPeopleHearOfRequests(t *testing.T) {
 	}
 }
 
-func TestWhoAsksForAnHourSeesHowFarThatReaches(t *testing.T) {
+func TestRequesterSeesReachOfTemporaryAccess(t *testing.T) {
 	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	id := w.ask(zoe, `{"resource":"s3://photos/2026/","access":["read"],"expires":"2999-01-01T00:00:00Z"}`)

@@ -129,9 +129,9 @@ func TestAPrincipalIsRememberedByItsID(t *testing.T) {
 	w.want(w.s3(again, "DELETE", "/photos?policy", ""), 204, "")
 }
 
-// TestWhoIsDeletedMeanwhileLeavesNoNameBehind has a user deleted in the moment in which a policy that names the user takes
+// TestConcurrentlyDeletedUserLeavesNoPrincipal has a user deleted in the moment in which a policy that names the user takes
 // effect: the next one of that name would be meant.
-func TestWhoIsDeletedMeanwhileLeavesNoNameBehind(t *testing.T) {
+func TestConcurrentlyDeletedUserLeavesNoPrincipal(t *testing.T) {
 	t.Parallel()
 	w := newBucketWorld(t)
 	w.want(w.s3(w.root, "PUT", "/photos", ""), 200, "")
@@ -174,8 +174,8 @@ func TestAnImportRemembersUsersThatItMakes(t *testing.T) {
 	}
 }
 
-// TestNobodyLearnsWhatBecameOfOthersUsers: the policy stays as it was written for the account that has it.
-func TestNobodyLearnsWhatBecameOfOthersUsers(t *testing.T) {
+// TestBucketPolicyHidesDeletionOfForeignUser: the policy stays as it was written for the account that has it.
+func TestBucketPolicyHidesDeletionOfForeignUser(t *testing.T) {
 	t.Parallel()
 	w := newBucketWorld(t)
 	operator := w.root

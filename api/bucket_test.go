@@ -276,9 +276,9 @@ func httpRequest(t *testing.T, method, url, host string) *http.Request {
 	return req
 }
 
-// TestWhatSomebodyElseChangesMeanwhileCounts has a bucket change hands between the look at its
+// TestConcurrentOwnerChangeIsHonored has a bucket change hands between the look at its
 // record and the change.
-func TestWhatSomebodyElseChangesMeanwhileCounts(t *testing.T) {
+func TestConcurrentOwnerChangeIsHonored(t *testing.T) {
 	t.Parallel()
 	w := newBucketWorld(t)
 	w.propose(iam.PutBucket{Bucket: iam.Bucket{Name: "photos", Account: account}})

@@ -21,9 +21,9 @@ func (w *world) direct(c credentials, method, path, state, proof string) answer 
 	return w.send(c, sigv4.S3, method, path, "application/octet-stream", nil)
 }
 
-// TestWhatOnlyTheS3ServerKnowsCountsFromAGateway has callers send the store what a gateway passes on: for a
+// TestBucketStateIsTrustedOnlyFromGateway has callers send the store what a gateway passes on: for a
 // bucket that the S3 server had before the store, and one that is full.
-func TestWhatOnlyTheS3ServerKnowsCountsFromAGateway(t *testing.T) {
+func TestBucketStateIsTrustedOnlyFromGateway(t *testing.T) {
 	t.Parallel()
 	w := newBucketWorld(t)
 	bob := w.tenant("bob", allow("*", "*"))

@@ -108,8 +108,8 @@ func TestOfTwoWhoEditTheSameNoneUndoesTheOther(t *testing.T) {
 	w.want(w.call(w.root, "CreateAccessKey", "UserName", "ann"), 400, "InvalidInput")
 }
 
-// TestWhoJoinsAGroupDisturbsNobodyWhoEditsItsPolicies has a user join between the look at a policy and its change.
-func TestWhoJoinsAGroupDisturbsNobodyWhoEditsItsPolicies(t *testing.T) {
+// TestNewMemberDoesNotConflictWithPolicyEdit has a user join between the look at a policy and its change.
+func TestNewMemberDoesNotConflictWithPolicyEdit(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.user("ann")

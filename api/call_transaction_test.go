@@ -204,8 +204,8 @@ func TestACallThatOthersOvertakeEnds(t *testing.T) {
 	}
 }
 
-// TestWhoWasDeletedDoesNotComeBackFromTheDirectory with a review that finds other groups.
-func TestWhoWasDeletedDoesNotComeBackFromTheDirectory(t *testing.T) {
+// TestDeletedLDAPUserDoesNotReturn with a review that finds other groups.
+func TestDeletedLDAPUserDoesNotReturn(t *testing.T) {
 	t.Parallel()
 	directory := people{"alice": {DN: "uid=alice", Name: "alice", Policies: []string{"auditor"}}}
 	w := newWorldAs(t, call.Config{Directories: inFirst(directory)})
@@ -220,8 +220,8 @@ func TestWhoWasDeletedDoesNotComeBackFromTheDirectory(t *testing.T) {
 	}
 }
 
-// TestWhoWasDeletedDoesNotComeBack with a review of those who do not sign in any more.
-func TestWhoWasDeletedDoesNotComeBack(t *testing.T) {
+// TestDeletedUserDoesNotReturn with a review of those who do not sign in any more.
+func TestDeletedUserDoesNotReturn(t *testing.T) {
 	t.Parallel()
 	s := newPeopleWorld(t)
 	s.program(s.signInAs(example, "1", "ann", "staff"))
@@ -234,9 +234,9 @@ func TestWhoWasDeletedDoesNotComeBack(t *testing.T) {
 	}
 }
 
-// TestWhoIsRevokedAtTheSameMomentChangesNothing: whoever revokes an access key that somebody else has looks for what was done
+// TestConcurrentlyRevokedCallerChangesNothing: whoever revokes an access key that somebody else has looks for what was done
 // with it until then, and not for what comes after.
-func TestWhoIsRevokedAtTheSameMomentChangesNothing(t *testing.T) {
+func TestConcurrentlyRevokedCallerChangesNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	n := 0

@@ -7,9 +7,9 @@ import (
 	"github.com/doorward/doorward/api/portable"
 )
 
-// TestWhoMayNotTagCreatesNothingWithTags: whoever may create something, but not tag it, would otherwise give it the tags
+// TestCreateWithTagsNeedsTagPermission: whoever may create something, but not tag it, would otherwise give it the tags
 // by which policies allow.
-func TestWhoMayNotTagCreatesNothingWithTags(t *testing.T) {
+func TestCreateWithTagsNeedsTagPermission(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	creates := w.user("creates", allow("iam:* doorward:Import", "*"), deny("iam:Tag*", "*"))

@@ -2,9 +2,9 @@ package api
 
 import "testing"
 
-// TestWhatWasCreatedIsAnsweredThoughItIsGone has somebody delete what was created before its
+// TestCreateSucceedsDespiteConcurrentDelete has somebody delete what was created before its
 // creator is answered. An error would say that nothing was created.
-func TestWhatWasCreatedIsAnsweredThoughItIsGone(t *testing.T) {
+func TestCreateSucceedsDespiteConcurrentDelete(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	document := allow("s3:*", "*")

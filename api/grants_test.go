@@ -53,8 +53,8 @@ func TestAccessIsGivenAndTakenInOneStep(t *testing.T) {
 	}
 }
 
-// TestNobodyGainsByGrants: they give and take what the IAM API does, to whom that allows it, and nothing by halves.
-func TestNobodyGainsByGrants(t *testing.T) {
+// TestGrantsAllowNoPrivilegeEscalation: they give and take what the IAM API does, to whom that allows it, and nothing by halves.
+func TestGrantsAllowNoPrivilegeEscalation(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.user("alice")

@@ -51,8 +51,8 @@ func TestTheLastAdministratorsKeyGetsNoEarlierEnd(t *testing.T) {
 	w.mustJSON(boss, "PATCH", "/v1/users/boss/access-keys/"+boss.id, ends)
 }
 
-// TestNobodyStaysByARole has somebody who may be an administrator for two hours, by a role, try to stay one.
-func TestNobodyStaysByARole(t *testing.T) {
+// TestTemporaryRoleCannotBeExtended has somebody who may be an administrator for two hours, by a role, try to stay one.
+func TestTemporaryRoleCannotBeExtended(t *testing.T) {
 	t.Parallel()
 	w, at := newTemporary(t)
 	tom := w.user("tom", allow("s3:GetObject", "*"))

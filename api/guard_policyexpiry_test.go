@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// TestNobodyOutlastsAPolicysOwnEnd has an administrator whose policy says until when it holds try to stay one, and to
+// TestPolicyExpirationCannotBeExtended has an administrator whose policy says until when it holds try to stay one, and to
 // begin a session of a role that lasts longer.
-func TestNobodyOutlastsAPolicysOwnEnd(t *testing.T) {
+func TestPolicyExpirationCannotBeExtended(t *testing.T) {
 	t.Parallel()
 	w, at := newTemporary(t)
 	w.must(w.root, "CreateRole", "RoleName", "deploy", "AssumeRolePolicyDocument", trustRoot)

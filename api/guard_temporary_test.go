@@ -20,9 +20,9 @@ func newTemporary(t *testing.T) (w *world, at func(hours int) string) {
 	return w, func(hours int) string { return began.Add(time.Duration(hours) * time.Hour).Format(time.RFC3339) }
 }
 
-// TestNobodyOutlastsAPermissionThatEnds has an administrator until in two hours, by a group or by an
+// TestTemporaryPermissionCannotBeExtended has an administrator until in two hours, by a group or by an
 // attached policy, try to stay one, at every interface.
-func TestNobodyOutlastsAPermissionThatEnds(t *testing.T) {
+func TestTemporaryPermissionCannotBeExtended(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	for _, by := range []string{"group", "policy"} {
@@ -76,9 +76,9 @@ func TestNobodyOutlastsAPermissionThatEnds(t *testing.T) {
 	}
 }
 
-// TestNobodyWidensTheOwnBoundaryForLonger has an administrator for two hours change the text of the permissions boundary
+// TestTemporaryAdministratorCannotWidenOwnBoundary has an administrator for two hours change the text of the permissions boundary
 // that limits lasting rights.
-func TestNobodyWidensTheOwnBoundaryForLonger(t *testing.T) {
+func TestTemporaryAdministratorCannotWidenOwnBoundary(t *testing.T) {
 	t.Parallel()
 	w, at := newTemporary(t)
 	limit := w.must(w.root, "CreatePolicy", "PolicyName", "limit", "PolicyDocument", allow("iam:* s3:GetObject", "*")).text("Arn")
@@ -99,8 +99,8 @@ func TestNobodyWidensTheOwnBoundaryForLonger(t *testing.T) {
 	w.must(ann, "CreatePolicyVersion", "PolicyArn", other, "PolicyDocument", allow("*", "*"), "SetAsDefault", "true")
 }
 
-// TestNobodyLosesADenyForLonger has an administrator for two hours take from herself what denies.
-func TestNobodyLosesADenyForLonger(t *testing.T) {
+// TestTemporaryAdministratorCannotRemoveOwnDeny has an administrator for two hours take from herself what denies.
+func TestTemporaryAdministratorCannotRemoveOwnDeny(t *testing.T) {
 	t.Parallel()
 	w, at := newTemporary(t)
 	frozen := w.must(w.root, "CreatePolicy", "PolicyName", "frozen", "PolicyDocument", deny("s3:Put*", "*")).text("Arn")

@@ -51,8 +51,8 @@ func TestADeletedUserIsForgotten(t *testing.T) {
 	w.want(w.forgetOf(w.root, "alice"), 400, "ValidationError")
 }
 
-// TestNobodyHidesWhatOthersDo has somebody forget a user whose name another one has now, one of another account, and the account itself.
-func TestNobodyHidesWhatOthersDo(t *testing.T) {
+// TestForgetKeepsOtherUsersHistory has somebody forget a user whose name another one has now, one of another account, and the account itself.
+func TestForgetKeepsOtherUsersHistory(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "alice")

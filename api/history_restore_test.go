@@ -126,8 +126,8 @@ func TestKeysOfAUserWhoIsThereStayAsTheyAre(t *testing.T) {
 	}
 }
 
-// TestWhatABackupMeansIsStillThere has names of the backup mean something else, or nothing, by now.
-func TestWhatABackupMeansIsStillThere(t *testing.T) {
+// TestRestoreChecksReusedNames has names of the backup mean something else, or nothing, by now.
+func TestRestoreChecksReusedNames(t *testing.T) {
 	t.Parallel()
 	trust := `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::000000000000:user/alice"},"Action":"sts:AssumeRole"}]}`
 	for name, test := range map[string]struct {
@@ -178,8 +178,8 @@ func TestWhatABackupMeansIsStillThere(t *testing.T) {
 	}
 }
 
-// TestNobodyGainsByABackup has callers with a part of the permissions, and records that no backup has.
-func TestNobodyGainsByABackup(t *testing.T) {
+// TestRestoreAllowsNoPrivilegeEscalation has callers with a part of the permissions, and records that no backup has.
+func TestRestoreAllowsNoPrivilegeEscalation(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.alice()
@@ -292,8 +292,8 @@ func TestABackupLetsNobodyIntoARole(t *testing.T) {
 	w.mustRestore(w.user("operator", allow(ofUsers+" iam:UpdateAssumeRolePolicy", "*")), person(own))
 }
 
-// TestWhatWasChangedComesBackFromABackup compares whole records.
-func TestWhatWasChangedComesBackFromABackup(t *testing.T) {
+// TestRestoreRecoversChangedRecords compares whole records.
+func TestRestoreRecoversChangedRecords(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.alice()

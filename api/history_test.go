@@ -47,7 +47,7 @@ func TestAListWarnsIfTheHistoryLacksChanges(t *testing.T) {
 	}
 }
 
-func TestWhoReadsTheAuditLogReadsTheHistory(t *testing.T) {
+func TestHistoryNeedsAuditLogPermission(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	observer := w.user("observer", allow("doorward:ReadAudit", "*"))
@@ -84,7 +84,7 @@ func TestLimitsAreInTheHistoryOfWhoHasThem(t *testing.T) {
 	w.mustUndo(w.root, ofAccount)
 }
 
-func TestNobodyLiftsALimitByTakingItBack(t *testing.T) {
+func TestUndoCannotLiftALimit(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.withAccount("physics")

@@ -94,8 +94,8 @@ func cutRequest(body string) string {
 	return before
 }
 
-// TestWhoTakesAChangeBackCouldHaveMadeIt has users undo who have a part of the permissions.
-func TestWhoTakesAChangeBackCouldHaveMadeIt(t *testing.T) {
+// TestUndoNeedsPermissionsOfItsEffects has users undo who have a part of the permissions.
+func TestUndoNeedsPermissionsOfItsEffects(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.alice()
@@ -215,7 +215,7 @@ func TestANamesakeGetsNoKey(t *testing.T) {
 	w.want(w.call(old, "GetCallerIdentity"), 403, "InvalidClientTokenId")
 }
 
-func TestWhatHasChangedSinceStaysOrIsInTheWay(t *testing.T) {
+func TestUndoKeepsLaterChangesOrConflicts(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.alice()
@@ -401,8 +401,8 @@ func TestARoleThatComesBackTrustsNoNamesake(t *testing.T) {
 	w.want(w.undo(w.root, deleted), 409, "DeleteConflict")
 }
 
-// TestNobodyKeepsMoreThanAnEndAllows has an administrator for an hour take back that he was put out of a group.
-func TestNobodyKeepsMoreThanAnEndAllows(t *testing.T) {
+// TestUndoCannotExtendTemporaryPermission has an administrator for an hour take back that he was put out of a group.
+func TestUndoCannotExtendTemporaryPermission(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateGroup", "GroupName", "admins")
@@ -418,8 +418,8 @@ func TestNobodyKeepsMoreThanAnEndAllows(t *testing.T) {
 	w.mustUndo(w.root, out)
 }
 
-// TestWhatTheOperatorHasClosedStaysClosed has a tenant take back a provider and a public bucket.
-func TestWhatTheOperatorHasClosedStaysClosed(t *testing.T) {
+// TestUndoRespectsOperatorsRestrictions has a tenant take back a provider and a public bucket.
+func TestUndoRespectsOperatorsRestrictions(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)

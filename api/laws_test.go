@@ -277,8 +277,8 @@ func entityOf(v *state.View, id string) (e entity.Holder, ok bool) {
 	return e, false
 }
 
-// TestNobodyBringsAboutWhatIsDenied has somebody call who may do everything but some things: then none of them happens.
-func TestNobodyBringsAboutWhatIsDenied(t *testing.T) {
+// TestDeniedEffectsNeverHappen has somebody call who may do everything but some things: then none of them happens.
+func TestDeniedEffectsNeverHappen(t *testing.T) {
 	tier.CI(t)
 	done := 0
 	lawful(t, 40, func(rt *rapid.T) {
@@ -381,9 +381,9 @@ func merged(a, b map[owned]iam.Time) map[owned]iam.Time {
 	return all
 }
 
-// TestNobodyKeepsAnythingBeyondAnEnd has somebody administer for two hours who may read one bucket for good, and asks what is
+// TestPermissionsDoNotOutlastTheirExpiration has somebody administer for two hours who may read one bucket for good, and asks what is
 // left an hour later.
-func TestNobodyKeepsAnythingBeyondAnEnd(t *testing.T) {
+func TestPermissionsDoNotOutlastTheirExpiration(t *testing.T) {
 	tier.CI(t)
 	done := 0
 	lawful(t, 40, func(rt *rapid.T) {
@@ -549,9 +549,9 @@ func (w *world) account(id iam.AccountID) string {
 	return string(text)
 }
 
-// TestWhoLeavesIsRefusedEverywhere has a tenant's user, who may assume a role of the operator's account, make sessions by one
+// TestDeprovisionedUserIsDeniedEverywhere has a tenant's user, who may assume a role of the operator's account, make sessions by one
 // another. Then the account is disabled or deleted, or an identity provider disables the user.
-func TestWhoLeavesIsRefusedEverywhere(t *testing.T) {
+func TestDeprovisionedUserIsDeniedEverywhere(t *testing.T) {
 	lawful(t, 10, func(rt *rapid.T) {
 		e := newLaws(t, rt)
 		defer e.http.Close()

@@ -80,8 +80,8 @@ func TestServiceAccountsOfPeopleFollowTheDirectory(t *testing.T) {
 	w.want(w.call(program, "ListUsers"), 403, "InvalidClientTokenId")
 }
 
-// TestWhatIsAttachedToPeopleOfTheDirectoryStays: what the store could not keep is refused, and an inline policy is kept.
-func TestWhatIsAttachedToPeopleOfTheDirectoryStays(t *testing.T) {
+// TestLDAPUserKeepsAttachedPolicies: what the store could not keep is refused, and an inline policy is kept.
+func TestLDAPUserKeepsAttachedPolicies(t *testing.T) {
 	t.Parallel()
 	directory := people{"alice": {DN: "uid=alice", Name: "alice", Policies: []string{"auditor"}}}
 	w := newWorldAs(t, call.Config{Directories: inFirst(directory)})

@@ -182,9 +182,9 @@ func TestReplacedPoliciesDoNotCount(t *testing.T) {
 	}
 }
 
-// TestWhatHasEndedStaysSo when MinIO's tools give a user another policy: Terraform and consoles then name all that there were.
+// TestExpiredAttachmentStaysExpired when MinIO's tools give a user another policy: Terraform and consoles then name all that there were.
 // Whoever asks for the one alone gets it anew.
-func TestWhatHasEndedStaysSo(t *testing.T) {
+func TestExpiredAttachmentStaysExpired(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	w := newWorld(t)
@@ -279,8 +279,8 @@ func TestMinIOsFormsOfPoliciesAreTaken(t *testing.T) {
 	}
 }
 
-// TestNobodyAdministersByMinIOsPolicies writes what allows everything in MinIO, in every form.
-func TestNobodyAdministersByMinIOsPolicies(t *testing.T) {
+// TestMinIOPoliciesGrantNoAdministration writes what allows everything in MinIO, in every form.
+func TestMinIOPoliciesGrantNoAdministration(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	statement := func(text string) string {
@@ -305,8 +305,8 @@ func TestNobodyAdministersByMinIOsPolicies(t *testing.T) {
 	}
 }
 
-// TestWhatOnlyMinIOKnowsDeniesNobody here, so no policy that asks for it is taken.
-func TestWhatOnlyMinIOKnowsDeniesNobody(t *testing.T) {
+// TestDenyOnMinIOOnlyKeysIsRejected: such a statement would deny nothing here.
+func TestDenyOnMinIOOnlyKeysIsRejected(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	w := newWorld(t)
@@ -393,7 +393,7 @@ func TestRefusalsOfMinIOsCalls(t *testing.T) {
 	}
 }
 
-func TestWhatHasNoCounterpartNamesWhatHelps(t *testing.T) {
+func TestUnsupportedMinIOCallNamesAlternative(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for call, remedy := range map[string]string{

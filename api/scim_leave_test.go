@@ -54,8 +54,8 @@ func TestSessionsEndWhoseBeginningIsForgotten(t *testing.T) {
 	p.world.must(bob, "ListUsers")
 }
 
-// TestWhoIsDisabledStaysOutWithoutAToken deletes the user in whose name the provider has pushed.
-func TestWhoIsDisabledStaysOutWithoutAToken(t *testing.T) {
+// TestDisabledUserStaysDisabledWithoutSCIMToken deletes the user in whose name the provider has pushed.
+func TestDisabledUserStaysDisabledWithoutSCIMToken(t *testing.T) {
 	t.Parallel()
 	s := newPeopleWorld(t)
 	p := &pushed{s.world, s.mustJSON(s.root, "POST", "/v1/scim/token", "")["token"].(string)}
@@ -66,8 +66,8 @@ func TestWhoIsDisabledStaysOutWithoutAToken(t *testing.T) {
 	s.want(s.call(credentials{}, "AssumeRoleWithWebIdentity", "RoleArn", home+"role/staff", "RoleSessionName", "ann", "WebIdentityToken", token), 403, "AccessDenied")
 }
 
-// TestWhoBothHaveDisabledStaysSo: the provider first, and then an administrator.
-func TestWhoBothHaveDisabledStaysSo(t *testing.T) {
+// TestUserDisabledTwiceStaysDisabled: the provider first, and then an administrator.
+func TestUserDisabledTwiceStaysDisabled(t *testing.T) {
 	t.Parallel()
 	p := newPushed(t)
 	id := p.push("ann", "1")
@@ -153,8 +153,8 @@ func TestPoliciesLimitWhatATokenReaches(t *testing.T) {
 	p.must("POST", "/Groups", `{"displayName":"others"}`, 201)
 }
 
-// TestWhoLeavesAGroupDoesNotWaitForOthers: somebody who cannot join kept everybody in who was to leave.
-func TestWhoLeavesAGroupDoesNotWaitForOthers(t *testing.T) {
+// TestMemberRemovalSucceedsDespiteFailedAddition: somebody who cannot join kept everybody in who was to leave.
+func TestMemberRemovalSucceedsDespiteFailedAddition(t *testing.T) {
 	t.Parallel()
 	p := newPushed(t)
 	ann, bob := p.push("ann", "1"), p.push("bob", "2")
@@ -178,8 +178,8 @@ func TestWhoLeavesAGroupDoesNotWaitForOthers(t *testing.T) {
 	}
 }
 
-// TestWhoMayNotAddMembersStillRemovesThem: a Deny that keeps a provider from making administrators must not keep them in.
-func TestWhoMayNotAddMembersStillRemovesThem(t *testing.T) {
+// TestMemberRemovalSucceedsDespiteDeniedAddition: a Deny that keeps a provider from making administrators must not keep them in.
+func TestMemberRemovalSucceedsDespiteDeniedAddition(t *testing.T) {
 	t.Parallel()
 	p := newPushed(t)
 	ann, bob := p.push("ann", "1"), p.push("bob", "2")
@@ -201,8 +201,8 @@ func TestWhoMayNotAddMembersStillRemovesThem(t *testing.T) {
 	}
 }
 
-// TestWhoCannotChangeAGroupNowIsToldToRepeatIt: providers take 409 for an answer that stays.
-func TestWhoCannotChangeAGroupNowIsToldToRepeatIt(t *testing.T) {
+// TestGroupConflictIsRetryable: providers take 409 for an answer that stays.
+func TestGroupConflictIsRetryable(t *testing.T) {
 	t.Parallel()
 	p := newPushed(t)
 	group := p.must("POST", "/Groups", `{"displayName":"staff"}`, 201)["id"].(string)

@@ -19,9 +19,9 @@ func listed(ids []string) string {
 	return strings.Join(all, ",")
 }
 
-// TestWhoCannotJoinKeepsNobodyOut pushes members together with one who is in as many groups as the store allows, and with
+// TestInvalidMemberDoesNotBlockOthers pushes members together with one who is in as many groups as the store allows, and with
 // one who is not there.
-func TestWhoCannotJoinKeepsNobodyOut(t *testing.T) {
+func TestInvalidMemberDoesNotBlockOthers(t *testing.T) {
 	t.Parallel()
 	p := newPushed(t)
 	busy, ann, bob := p.push("busy@example.org", "1"), p.push("ann", "2"), p.push("bob", "3")

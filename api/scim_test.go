@@ -260,8 +260,8 @@ func TestATokenIsOfOneAccount(t *testing.T) {
 	}
 }
 
-// TestWhoLeavesLosesEverything has somebody with every kind of credentials be disabled, and come back.
-func TestWhoLeavesLosesEverything(t *testing.T) {
+// TestDeprovisioningRevokesAllCredentials has somebody with every kind of credentials be disabled, and come back.
+func TestDeprovisioningRevokesAllCredentials(t *testing.T) {
 	t.Parallel()
 	p := newPushed(t)
 	id := p.push("ann", "1")
@@ -382,8 +382,8 @@ func TestTokensOfDeletedPeopleAreRefused(t *testing.T) {
 	}
 }
 
-// TestWhoLeavesWhileSigningInGetsNothing has a sign-in and the provider's call happen at the same moment, in either order.
-func TestWhoLeavesWhileSigningInGetsNothing(t *testing.T) {
+// TestDeprovisioningDuringSignInLeavesNoSession has a sign-in and the provider's call happen at the same moment, in either order.
+func TestDeprovisioningDuringSignInLeavesNoSession(t *testing.T) {
 	t.Parallel()
 	s := newPeopleWorld(t)
 	p := &pushed{s.world, s.mustJSON(s.root, "POST", "/v1/scim/token", "")["token"].(string)}

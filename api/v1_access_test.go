@@ -46,7 +46,7 @@ func ways(access any) string {
 	return strings.Join(found, ", ")
 }
 
-func TestWhoCanAccessABucket(t *testing.T) {
+func TestBucketAccessListsPrincipals(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.user("alice", allow("s3:GetObject", "arn:aws:s3:::photos/2026/*"))
@@ -97,8 +97,8 @@ func TestWhoCanAccessABucket(t *testing.T) {
 	}
 }
 
-// TestWhoOfOtherAccountsCanAccessABucket: a policy that shares a bucket says with whom, and what is hidden is called so.
-func TestWhoOfOtherAccountsCanAccessABucket(t *testing.T) {
+// TestBucketAccessListsOtherAccounts: a policy that shares a bucket says with whom, and what is hidden is called so.
+func TestBucketAccessListsOtherAccounts(t *testing.T) {
 	t.Parallel()
 	w := newBucketWorld(t)
 	w.want(w.s3(w.root, "PUT", "/photos", ""), 200, "")

@@ -59,9 +59,9 @@ func TestALinkStaysOne(t *testing.T) {
 	w.mustJSON(alice, "PATCH", "/v1/service-accounts/"+id, `{"status":"Inactive"}`)
 }
 
-// TestNobodyGainsByALink: whoever cannot read an object now, or only with a session that a policy
+// TestLinkAllowsNoPrivilegeEscalation: whoever cannot read an object now, or only with a session that a policy
 // narrows, cannot let others read it.
-func TestNobodyGainsByALink(t *testing.T) {
+func TestLinkAllowsNoPrivilegeEscalation(t *testing.T) {
 	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
 	alice := w.user("alice", allow("s3:GetObject", "arn:aws:s3:::photos/*"), allow("sts:AssumeRole", "*"))

@@ -160,13 +160,13 @@ var v1Open = []string{
 	"POST /v1/service-accounts", "GET /v1/service-accounts", "GET /v1/service-accounts/{key}", "PATCH /v1/service-accounts/{key}",
 	"POST /v1/service-accounts/{key}/rotate", "DELETE /v1/service-accounts/{key}", "GET /v1/status",
 	"POST /v1/links", "GET /v1/links", "DELETE /v1/links/{key}",
-	"POST /v1/access-requests", "GET /v1/access-requests", "GET /v1/access-requests/{id}", "DELETE /v1/access-requests/{id}", // see TestNobodyGainsByAsking
+	"POST /v1/access-requests", "GET /v1/access-requests", "GET /v1/access-requests/{id}", "DELETE /v1/access-requests/{id}", // see TestAccessRequestGrantsNoMoreThanIntended
 	"POST /v1/access-requests/{id}/approve", "POST /v1/access-requests/{id}/deny",
 	"GET /v1/search", // see TestSearchFindsWhatListsShow
 	"GET /v1/caller", "GET /v1/caller/buckets", "GET /v1/caller/access", "GET /v1/caller/refused-requests", "POST /v1/caller/explain",
 	"DELETE /v1/caller/session", // see TestASessionRevokesItselfAndNoOther
 	"GET /v1/sign-in", "POST /v1/sign-in/start", "POST /v1/sign-in/finish",
-	"GET /v1/history", "POST /v1/undo", // see TestWhoTakesAChangeBackCouldHaveMadeIt
+	"GET /v1/history", "POST /v1/undo", // see TestUndoNeedsPermissionsOfItsEffects
 }
 
 func TestTheMatrixOfV1IsComplete(t *testing.T) {

@@ -42,9 +42,9 @@ func (n *noted) Known(context.Context) nodeapi.LastUses {
 	return nodeapi.LastUses{Of: func(by iam.Ref) map[string]iam.Day { return n.uses[by] }, People: n.people}
 }
 
-// TestWhatPeopleOfTheDirectoryUseIsNotTakenAway: a policy that they have too keeps what any holder uses, and as long as
+// TestActionsUsedByLDAPUsersAreNotUnused: a policy that they have too keeps what any holder uses, and as long as
 // their uses are not known nothing is said of it.
-func TestWhatPeopleOfTheDirectoryUseIsNotTakenAway(t *testing.T) {
+func TestActionsUsedByLDAPUsersAreNotUnused(t *testing.T) {
 	t.Parallel()
 	directory := people{"carol": {DN: "uid=carol", Name: "carol", Groups: []string{"cn=staff"}}}
 	used := &noted{uses: map[iam.Ref]map[string]iam.Day{}}

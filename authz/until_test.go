@@ -8,9 +8,9 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// TestWhatHasEndedAllowsNothing asks both engines about a user who has two policies until an instant, one of
+// TestExpiredPoliciesAllowNothing asks both engines about a user who has two policies until an instant, one of
 // them by a group, and whom a third one, which lasts, allows a little.
-func TestWhatHasEndedAllowsNothing(t *testing.T) {
+func TestExpiredPoliciesAllowNothing(t *testing.T) {
 	const end = iam.Time(1_800_000_000_000)
 	managed := func(name, document string) iam.Change {
 		return iam.Change{Policy: &iam.Policy{Account: iam.FirstAccount, Name: name, Path: "/", Versions: []iam.PolicyVersion{{Number: 1, Document: document}}, Default: 1}}

@@ -10,8 +10,8 @@ import (
 	"github.com/doorward/doorward/bench/stores"
 )
 
-// TestWhatWasMeasuredDuringAnElectionIsMeasuredAgain at the new leader, also if it failed.
-func TestWhatWasMeasuredDuringAnElectionIsMeasuredAgain(t *testing.T) {
+// TestMeasurementIsRepeatedAfterElection at the new leader, also if it failed.
+func TestMeasurementIsRepeatedAfterElection(t *testing.T) {
 	for _, row := range []struct {
 		name      string
 		elections int

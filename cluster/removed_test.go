@@ -118,8 +118,8 @@ func TestTheCertificateOfARemovedNodeOpensNothing(t *testing.T) {
 	w.agree()
 }
 
-// TestNobodyConnectsToARemovedNode: whoever has its certificate and its address is told nothing.
-func TestNobodyConnectsToARemovedNode(t *testing.T) {
+// TestRemovedNodeGetsNoConnections: whoever has its certificate and its address is told nothing.
+func TestRemovedNodeGetsNoConnections(t *testing.T) {
 	t.Parallel()
 	w := newTown(t)
 	first, _ := newStore(t, w.ownTLS(0))

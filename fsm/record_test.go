@@ -11,9 +11,9 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// TestWhatTakesEffectIsRecordedOnce has one entry with a change, the same request again, a
+// TestEffectiveChangeIsRecordedOnce has one entry with a change, the same request again, a
 // refused change and a call that changed nothing.
-func TestWhatTakesEffectIsRecordedOnce(t *testing.T) {
+func TestEffectiveChangeIsRecordedOnce(t *testing.T) {
 	m := begun(t)
 	before := m.View().Sum()
 	alice := iam.Envelope{Request: [16]byte{1}, Command: iam.Recorded{Record: []byte(`{"action":"CreateUser"}`), Command: user("alice")}}

@@ -95,8 +95,8 @@ func TestTheHistoryTakesEveryChangeBack(t *testing.T) {
 	}
 }
 
-// TestWhatIsToBeForgottenIsInTheHistoryAlone has the state stay as it is, and the call that names somebody stay out of the history.
-func TestWhatIsToBeForgottenIsInTheHistoryAlone(t *testing.T) {
+// TestForgetChangesOnlyTheHistory has the state stay as it is, and the call that names somebody stay out of the history.
+func TestForgetChangesOnlyTheHistory(t *testing.T) {
 	s := newSession(t)
 	gone := iam.Forgotten{Account: iam.FirstAccount, Digest: iam.DigestOf("AIDA1")}
 	a := s.run(iam.Recorded{Command: iam.Forget{Gone: []iam.Forgotten{gone}}, Record: []byte(`{"of":"user/alice"}`)})

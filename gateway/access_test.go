@@ -113,9 +113,9 @@ func TestNothingOutlastsAGrant(t *testing.T) {
 	all.areRefused(t, "after the end")
 }
 
-// TestWhoLeavesIsRefusedAtSidecars has an identity provider disable or delete somebody. A sidecar refuses all that
+// TestDeprovisionedUserIsDeniedAtSidecars has an identity provider disable or delete somebody. A sidecar refuses all that
 // the person had once it has the index of the answer.
-func TestWhoLeavesIsRefusedAtSidecars(t *testing.T) {
+func TestDeprovisionedUserIsDeniedAtSidecars(t *testing.T) {
 	t.Parallel()
 	made, _, err := operator(t).CreateSCIMToken(t.Context())
 	if err != nil {

@@ -122,9 +122,9 @@ func TestTheGatewayFindsOutWhichServerItHas(t *testing.T) {
 	}
 }
 
-// TestWhatAServerDoesNotProveIsProvenHere: whatever server it is, a wrong body leaves no object, and
+// TestGatewayVerifiesChecksumsThatServerIgnores: whatever server it is, a wrong body leaves no object, and
 // a right one arrives with sums that the server takes.
-func TestWhatAServerDoesNotProveIsProvenHere(t *testing.T) {
+func TestGatewayVerifiesChecksumsThatServerIgnores(t *testing.T) {
 	t.Parallel()
 	as := user(t, "prover", everything)
 	const text, sum = "hello world", "DUoRhQ=="

@@ -15,8 +15,8 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 )
 
-// TestWhoSendsAllBeforeReadingHearsWhyNot: an upload may be refused as soon as it begins.
-func TestWhoSendsAllBeforeReadingHearsWhyNot(t *testing.T) {
+// TestRejectedUploadGetsErrorAfterWholeBody: an upload may be refused as soon as it begins.
+func TestRejectedUploadGetsErrorAfterWholeBody(t *testing.T) {
 	t.Parallel()
 	behind, _ := hasty(t)
 	backend, err := url.Parse(behind)

@@ -76,8 +76,8 @@ func TestAnUploadHasToTellItsLength(t *testing.T) {
 	}
 }
 
-// TestWhoDidNotSignChangesNoAnswer: a link to a public file must not turn it into a page.
-func TestWhoDidNotSignChangesNoAnswer(t *testing.T) {
+// TestAnonymousRequestCannotOverrideResponseHeaders: a link to a public file must not turn it into a page.
+func TestAnonymousRequestCannotOverrideResponseHeaders(t *testing.T) {
 	t.Parallel()
 	root, member, _ := tenant(t, "publisher")
 	s := &shelf{buckets: map[string]bool{"published/open": true}}
@@ -103,8 +103,8 @@ func TestWhoDidNotSignChangesNoAnswer(t *testing.T) {
 	}
 }
 
-// TestWhatTheServerDoesNotKnowIsDecidedAsWell: one that knows no annotations deletes the object.
-func TestWhatTheServerDoesNotKnowIsDecidedAsWell(t *testing.T) {
+// TestUnknownSubresourceIsAuthorizedAsPlainRequest: one that knows no annotations deletes the object.
+func TestUnknownSubresourceIsAuthorizedAsPlainRequest(t *testing.T) {
 	t.Parallel()
 	as := user(t, "annotator", `"Effect":"Allow","Action":"s3:*","Resource":"*"},{"Effect":"Deny","Action":"s3:DeleteObject","Resource":"*"`)
 	behind := &server{}

@@ -169,9 +169,9 @@ type firstRead struct {
 
 func (f *firstRead) Read(p []byte) (int, error) { f.first(); return f.ReadCloser.Read(p) }
 
-// TestWhatTheServerHasNotReadIsNoRequest: the rest of a refused upload must not become the
+// TestUnreadBodyIsNotParsedAsRequest: the rest of a refused upload must not become the
 // beginning of somebody else's request.
-func TestWhatTheServerHasNotReadIsNoRequest(t *testing.T) {
+func TestUnreadBodyIsNotParsedAsRequest(t *testing.T) {
 	t.Parallel()
 	as := user(t, "refused", everything)
 	behind, methods := hasty(t)
@@ -231,8 +231,8 @@ func TestAGatewayWithTheWrongKeySaysSo(t *testing.T) {
 	}
 }
 
-// TestWhatIsNoHTTPIsNotLogged: it may be the rest of an object.
-func TestWhatIsNoHTTPIsNotLogged(t *testing.T) {
+// TestMalformedResponseIsNotLogged: it may be the rest of an object.
+func TestMalformedResponseIsNotLogged(t *testing.T) {
 	t.Parallel()
 	as := user(t, "garbled", everything)
 	for _, answer := range []string{"private\r\n", "private words\r\n", "HTTP/1.1 200 OK\r\nprivate\r\n\r\n"} {

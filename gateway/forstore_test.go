@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestWhatIsForTheStoreAndWhatIsForABucket: an upload that the store answers with 200 is lost.
-func TestWhatIsForTheStoreAndWhatIsForABucket(t *testing.T) {
+// TestDispatchSeparatesStoreCallsFromS3Requests: an upload that the store answers with 200 is lost.
+func TestDispatchSeparatesStoreCallsFromS3Requests(t *testing.T) {
 	t.Parallel()
 	const form, s3 = "application/x-www-form-urlencoded; charset=utf-8", "AWS4-HMAC-SHA256 Credential=A/20260101/us-east-1/s3/aws4_request, "
 	for _, row := range []struct {

@@ -44,8 +44,8 @@ func waits(t *testing.T, key iam.AccessKeyID, bucket string) bool {
 	return answer.Wait > 5000 || answer.Refusal != ""
 }
 
-// TestWhoPaysForRequests has an account that may make one request a second. After 300 at once, the next has to wait.
-func TestWhoPaysForRequests(t *testing.T) {
+// TestRequestsCountAgainstTheRightAccount has an account that may make one request a second. After 300 at once, the next has to wait.
+func TestRequestsCountAgainstTheRightAccount(t *testing.T) {
 	t.Parallel()
 	worldOf(t) // the subtests share it
 	for way, change := range map[string]func(*Config){

@@ -328,8 +328,8 @@ func (l *linkLog) String() string {
 	return l.text.String()
 }
 
-// TestNobodyReadsLinksInLogs, whatever becomes of a request.
-func TestNobodyReadsLinksInLogs(t *testing.T) {
+// TestLinkTokensAreNeverLogged, whatever becomes of a request.
+func TestLinkTokensAreNeverLogged(t *testing.T) {
 	t.Parallel()
 	owner := user(t, "archivist", everything)
 	path, id := linkOf(t, owner, "s3://photos/2026/")

@@ -108,7 +108,7 @@ func federate(t *testing.T, by sigv4.Credentials, name string) sigv4.Credentials
 	return sigv4.Credentials{AccessKeyID: iam.AccessKeyID(s.AccessKeyID), Secret: s.SecretAccessKey, Token: s.SessionToken}
 }
 
-func TestWhoCanSearchTheAccessLog(t *testing.T) {
+func TestAccessLogSearchPermissions(t *testing.T) {
 	t.Parallel()
 	libraryRoot, librarian, library := tenant(t, "scriptorium")
 	curator, _, museum := tenant(t, "gallery-of-logs")

@@ -222,8 +222,8 @@ func TestAnACLThatGrantsSomethingIsRefused(t *testing.T) {
 	}
 }
 
-// TestWhoMayNotSetACLsHearsThatNobodyMay, and not of a permission that would change nothing.
-func TestWhoMayNotSetACLsHearsThatNobodyMay(t *testing.T) {
+// TestACLErrorSaysThatACLsAreDisabled, and names no permission, which would change nothing.
+func TestACLErrorSaysThatACLsAreDisabled(t *testing.T) {
 	t.Parallel()
 	as := user(t, "uploader", `"Effect":"Allow","Action":"s3:PutObject","Resource":"*"`)
 	for _, row := range []struct{ name, path, acl, want string }{

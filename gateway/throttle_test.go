@@ -35,8 +35,8 @@ func (s *asking) Turn(ctx context.Context, t *protocol.Turn) (protocol.TurnAnswe
 	return answer, err
 }
 
-// TestWhoIsLimitedGetsSlowerAndNoError has a user who may make 200 requests and move 10 MB in a second do a little more.
-func TestWhoIsLimitedGetsSlowerAndNoError(t *testing.T) {
+// TestThrottledUserIsDelayedWithoutError has a user who may make 200 requests and move 10 MB in a second do a little more.
+func TestThrottledUserIsDelayedWithoutError(t *testing.T) {
 	t.Parallel()
 	who, free := user(t, "steady", everything), user(t, "free", everything)
 	const size = 1 << 20
@@ -88,8 +88,8 @@ func TestWhoIsLimitedGetsSlowerAndNoError(t *testing.T) {
 	}
 }
 
-// TestWhoLeavesTheQueueTakesNothing: what a client waited for is there for others once it is gone.
-func TestWhoLeavesTheQueueTakesNothing(t *testing.T) {
+// TestCanceledRequestReturnsItsTokens: what a client waited for is there for others once it is gone.
+func TestCanceledRequestReturnsItsTokens(t *testing.T) {
 	t.Parallel()
 	who := user(t, "impatient", everything)
 	hears := &asking{Sidecar: Inside{worldOf(t).authorizer}, each: make(chan protocol.Turn, 99)}

@@ -198,8 +198,8 @@ func TestAConnectionIsUsedAgainOnlyAfterAWholeAnswer(t *testing.T) {
 	})
 }
 
-// TestWhatAServerSendsUnaskedIsNobodysAnswer, also if it comes while the connection is idle.
-func TestWhatAServerSendsUnaskedIsNobodysAnswer(t *testing.T) {
+// TestUnsolicitedResponseReachesNoClient, also if it comes while the connection is idle.
+func TestUnsolicitedResponseReachesNoClient(t *testing.T) {
 	overBothSchemes(t, func(t *testing.T, scheme string) {
 		s := script(t, scheme)
 		_, _ = io.WriteString(s.idle(), "HTTP/1.1 408 Request Timeout\r\nContent-Length: 0\r\n\r\n")

@@ -189,8 +189,8 @@ func TestConditionsThatAServerIgnoresAreRefused(t *testing.T) {
 	}
 }
 
-// TestWhatWasNotStoredDoesNotCount: neither for the quota, nor on a bill beyond the bytes that came.
-func TestWhatWasNotStoredDoesNotCount(t *testing.T) {
+// TestFailedUploadIsNotCounted: neither for the quota, nor on a bill beyond the bytes that came.
+func TestFailedUploadIsNotCounted(t *testing.T) {
 	t.Parallel()
 	worldOf(t) // the subtests share it
 	for way, change := range map[string]func(*Config){"inside": func(*Config) {}, "socket": func(c *Config) { c.Sidecar = overSocket(t) }} {

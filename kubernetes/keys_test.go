@@ -89,8 +89,8 @@ func TestKeysAreMadeOnceAndCertificatesRenewed(t *testing.T) {
 	}
 }
 
-// TestWhatIsLostIsNotReplaced: another encryption key or authority would make the store unreadable.
-func TestWhatIsLostIsNotReplaced(t *testing.T) {
+// TestLostKeysAreNotReplaced: another encryption key or authority would make the store unreadable.
+func TestLostKeysAreNotReplaced(t *testing.T) {
 	for _, row := range []struct{ lost, want string }{
 		{"doorward-encryption-key", "the store cannot be read without it"},
 		{"doorward-authority", "it signed the certificates"},

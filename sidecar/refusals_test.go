@@ -112,9 +112,9 @@ func TestTheNewestRefusalsAreKept(t *testing.T) {
 	}
 }
 
-// TestWhatAnAccountReadsOfRefusalsIsItsOwn: whoever is refused often neither pushes out what others look for nor lets them
+// TestAccountSeesOnlyItsOwnDeniedRequests: whoever is refused often neither pushes out what others look for nor lets them
 // see how often, and 5,000 accounts do not fill the memory.
-func TestWhatAnAccountReadsOfRefusalsIsItsOwn(t *testing.T) {
+func TestAccountSeesOnlyItsOwnDeniedRequests(t *testing.T) {
 	t.Parallel()
 	const quiet, busy = iam.AccountID("111111111111"), iam.AccountID("222222222222")
 	read := func(flood int) string {
@@ -165,9 +165,9 @@ func TestOthersDoNotPushOutWhatAnAccountWasRefused(t *testing.T) {
 	}
 }
 
-// TestWhatAListShowsIsNoRefusedRequest: the gateway asks about every bucket of its server when somebody
+// TestHiddenBucketIsNoDeniedRequest: the gateway asks about every bucket of its server when somebody
 // lists buckets. The names of those that are not shown are not the client's to learn.
-func TestWhatAListShowsIsNoRefusedRequest(t *testing.T) {
+func TestHiddenBucketIsNoDeniedRequest(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(readAll))

@@ -39,7 +39,7 @@ func disabledKey(owner iam.Ref, id string) iam.Change {
 	return iam.Change{AccessKey: key}
 }
 
-func TestWhatRevokesARunningRequest(t *testing.T) {
+func TestRevocationsThatEndRunningRequest(t *testing.T) {
 	const key, session, tenant = "AKIAANN", "ASIAANN", "111111111111"
 	for _, row := range []struct {
 		name, signer            string

@@ -96,8 +96,8 @@ func TestAllValuesOfAFactCount(t *testing.T) {
 	}
 }
 
-// TestWhatIsNotKnownNeverMakesADenyVanish asks without the one thing that a policy wants to know.
-func TestWhatIsNotKnownNeverMakesADenyVanish(t *testing.T) {
+// TestMissingContextNeverDisablesADeny asks without the one thing that a policy wants to know.
+func TestMissingContextNeverDisablesADeny(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	age, network, tls := w.who("age", readAll, deny("NumericGreaterThan", "s3:signatureAge", "600000")),

@@ -46,7 +46,7 @@ func changed[R any](record R, change func(*R)) *R {
 
 var newSession = iam.Change{Session: &iam.Session{Key: "ASIA1", Parent: ann.Ref(), Expires: 2}}
 
-func TestWhatHasNoRuleIsDeniedEvenToTheRootUser(t *testing.T) {
+func TestUnknownEffectIsDeniedEvenToRootUser(t *testing.T) {
 	for name, change := range map[string]iam.Change{
 		"a fixed field":              {User: changed(ann, func(u *iam.User) { u.Created = 1 })},
 		"the owner of a key":         {AccessKey: changed(annKey, func(k *iam.AccessKey) { k.Owner.Name = "bob" })},

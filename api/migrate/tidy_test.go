@@ -6,7 +6,7 @@ import (
 	"github.com/doorward/doorward/authz/policy"
 )
 
-func TestWhatMinIOsClientsAreShownIsAcceptedAgain(t *testing.T) {
+func TestPoliciesShownToMinIOClientsRoundTrip(t *testing.T) {
 	const statement = `"Effect":"Deny","Action":["s3:*"],"Resource":["arn:aws:s3:::b/\u041e\u2019/*"]}]}`
 	for _, text := range []string{InS3(`{"Statement":[{` + statement), `{"Statement":[{"Sid":"not valid",` + statement} {
 		d, err := policy.Parse([]byte(Tidy(text)), policy.Identity)

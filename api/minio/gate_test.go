@@ -71,7 +71,7 @@ func TestOneCallerLeavesRoomForOthers(t *testing.T) {
 	}
 }
 
-func TestNobodyWorksForAClientThatIsGone(t *testing.T) {
+func TestGateSkipsDisconnectedClient(t *testing.T) {
 	var g Gate
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

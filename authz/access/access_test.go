@@ -251,7 +251,7 @@ func agree(t *rapid.T, g *rand.Rand, who *authz.Identity, bucket *iam.Bucket, ki
 	}
 }
 
-func TestWhatIsNoBucket(t *testing.T) {
+func TestAccessQueryNeedsABucket(t *testing.T) {
 	for _, resource := range []string{"*", "arn:aws:s3:::*", "arn:aws:iam::000000000000:user/alice"} {
 		if _, err := New(resource, nil); err == nil {
 			t.Errorf("%s is asked about", resource)

@@ -24,7 +24,7 @@ func TestAFolderEndsAtASlash(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoGrant(t *testing.T) {
+func TestInvalidGrantIsRejected(t *testing.T) {
 	for name, row := range map[string]struct{ bucket, prefix, access, want string }{
 		"all buckets":               {"*", "", "read", "cannot be the name of a bucket"},
 		"a bucket with a folder":    {"photos/2026", "", "read", "cannot be the name of a bucket"},

@@ -8,8 +8,8 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 )
 
-// TestWhatCopyingLeavesInAPolicyIsTold: AWS takes such policies, too, and their Deny applies to nothing.
-func TestWhatCopyingLeavesInAPolicyIsTold(t *testing.T) {
+// TestStrayCharactersInPolicyAreReported: AWS takes such policies, too, and their Deny applies to nothing.
+func TestStrayCharactersInPolicyAreReported(t *testing.T) {
 	for resource, want := range map[string]string{
 		"arn:aws:s3:::reports/secret/* ":       `ends with a space, which requests almost never contain, so the Deny almost never applies; remove it`,
 		`arn:aws:s3:::reports/secret/*\u00a0`:  "ends with a space",

@@ -7,8 +7,8 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 )
 
-// TestWhoLearnsWhatAnObjectContainsHasToReadIt: the answer to a write with an ETag tells whether the object has it.
-func TestWhoLearnsWhatAnObjectContainsHasToReadIt(t *testing.T) {
+// TestConditionalWriteNeedsReadPermission: the answer to a write with an ETag tells whether the object has it.
+func TestConditionalWriteNeedsReadPermission(t *testing.T) {
 	const tag = `"0123"`
 	list := func(condition string) *s3.Request {
 		return withBody(signedRequest("POST", "/b1?delete"), "<Delete><Object><Key>a</Key></Object><Object><Key>k</Key>"+condition+"</Object></Delete>")

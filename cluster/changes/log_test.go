@@ -249,8 +249,8 @@ func BenchmarkPut(b *testing.B) {
 	b.ReportMetric(float64(size)/float64(e.Index), "disk-B/op")
 }
 
-// TestWhoIsForgottenLeaves has entries about and by two users, of whom one is to be forgotten.
-func TestWhoIsForgottenLeaves(t *testing.T) {
+// TestForgottenUserIsRemovedFromLog has entries about and by two users, of whom one is to be forgotten.
+func TestForgottenUserIsRemovedFromLog(t *testing.T) {
 	c, dir := &clock{time.Now()}, t.TempDir()
 	l := open(t, dir, Retention{}, c)
 	const account = iam.FirstAccount

@@ -11,9 +11,9 @@ import (
 	"github.com/doorward/doorward/internal/tier"
 )
 
-// TestWhatALeaderDecidedInAnEarlierTermIsRefused has a node lead again after another one has
+// TestDecisionOfEarlierTermIsRejected has a node lead again after another one has
 // made a change that the decision does not know of.
-func TestWhatALeaderDecidedInAnEarlierTermIsRefused(t *testing.T) {
+func TestDecisionOfEarlierTermIsRejected(t *testing.T) {
 	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		first := w.Leader()

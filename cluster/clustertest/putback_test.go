@@ -302,9 +302,9 @@ func TestAPutBackDiskDoesNotElectANodeThatLacksChanges(t *testing.T) {
 	}
 }
 
-// TestNobodyLeadsInATermOfWhichAnotherNodeHasEntries puts two disks back so soon that the third node has not noted how
+// TestRolledBackNodesDoNotReuseATerm puts two disks back so soon that the third node has not noted how
 // far they were. Two leaders in one term would write different entries that Raft takes for the same.
-func TestNobodyLeadsInATermOfWhichAnotherNodeHasEntries(t *testing.T) {
+func TestRolledBackNodesDoNotReuseATerm(t *testing.T) {
 	within(t, 3, nil, func(t *testing.T, w *World) {
 		copies := map[*Node]string{}
 		for _, n := range w.nodes {

@@ -56,8 +56,8 @@ func publicPolicy(bucket string) request {
 		body: `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::` + bucket + `/*"}]}`}
 }
 
-// TestWhoCouldGainWhatBySeveralServers has different content under one name at two servers, wherever that matters.
-func TestWhoCouldGainWhatBySeveralServers(t *testing.T) {
+// TestSeveralServersAllowNoPrivilegeEscalation has different content under one name at two servers, wherever that matters.
+func TestSeveralServersAllowNoPrivilegeEscalation(t *testing.T) {
 	t.Parallel()
 	p := startPair(t, servers["versitygw"])
 	root, mainOnly := p.gateway.key, frontend{endpoint: p.gateway}

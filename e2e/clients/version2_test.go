@@ -14,9 +14,9 @@ import (
 //go:embed version2.py
 var version2 string
 
-// TestWhoSignsWithVersion2HearsWhichSettingHelps: the answer names the setting, docs/troubleshooting.md has
+// TestSignatureV2ErrorNamesSetting: the answer names the setting, docs/troubleshooting.md has
 // it as it is typed here, and with it the client works.
-func TestWhoSignsWithVersion2HearsWhichSettingHelps(t *testing.T) {
+func TestSignatureV2ErrorNamesSetting(t *testing.T) {
 	for _, program := range []string{"/usr/bin/python3", "/usr/bin/aws", "/usr/bin/curl", "/usr/bin/s3cmd"} {
 		require(t, program)
 	}

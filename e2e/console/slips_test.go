@@ -14,8 +14,8 @@ import (
 	"github.com/doorward/doorward/internal/wait"
 )
 
-// TestNobodyGetsMoreThanTheFormSays: what somebody did not ask for is not given, also to those who are quick.
-func TestNobodyGetsMoreThanTheFormSays(t *testing.T) {
+// TestFormGrantsNoMoreThanItShows: what somebody did not ask for is not given, also to those who are quick.
+func TestFormGrantsNoMoreThanItShows(t *testing.T) {
 	s := start(t)
 	s.doorward(t, "user", "create", "alice", "--secret-key-file", s.file(t, password))
 	s.doorward(t, "user", "attach", "alice", "self-service")
@@ -296,8 +296,8 @@ func TestNoChangeIsLost(t *testing.T) {
 	})
 }
 
-// TestWhoSeesLittleLosesNothing: what somebody may change and not read, or create and not complete, is told.
-func TestWhoSeesLittleLosesNothing(t *testing.T) {
+// TestPartialPermissionsLoseNoData: what somebody may change and not read, or create and not complete, is told.
+func TestPartialPermissionsLoseNoData(t *testing.T) {
 	s := start(t)
 	s.doorward(t, "policy", "create", "clerk", "--document", s.file(t, `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":["iam:GetUser","iam:PutUserPolicy","iam:CreateGroup","iam:ListGroups","iam:ListPolicies"],"Resource":"*"}}`))
 	s.doorward(t, "user", "create", "clerk", "--secret-key-file", s.file(t, password), "--policy", "clerk")

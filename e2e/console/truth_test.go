@@ -53,8 +53,8 @@ func (b *browser) revealed(s store) store {
 	return s
 }
 
-// TestNobodyIsToldWhatIsNotTrue holds what pages say against what the store has, and that nothing is lost by a slip.
-func TestNobodyIsToldWhatIsNotTrue(t *testing.T) {
+// TestPagesMatchTheStore holds what pages say against what the store has, and that nothing is lost by a slip.
+func TestPagesMatchTheStore(t *testing.T) {
 	s := start(t)
 	physics, chemistry := s.tenant(t, "physics"), s.tenant(t, "chemistry")
 	physics.doorward(t, "user", "create", "carol", "--secret-key-file", s.file(t, password))

@@ -17,9 +17,9 @@ import (
 const readsPhotos = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:ListAllMyBuckets","Resource":"*"},` +
 	`{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*"}]}`
 
-// TestWhatConsolesBeginWith asks for the account as the forks of MinIO's console do when somebody has signed in, with MinIO's
+// TestAccountInfoForMinIOConsoles asks for the account as the forks of MinIO's console do when somebody has signed in, with MinIO's
 // client library and as every kind of caller. The bucket before was there before the gateway.
-func TestWhatConsolesBeginWith(t *testing.T) {
+func TestAccountInfoForMinIOConsoles(t *testing.T) {
 	backend := startS3(t)
 	s := startDoorward(t, backend...)
 	makeBucket(t, strings.TrimPrefix(backend[1], "http://"), credentials.NewStaticV4("backend", "backend-secret", ""), "before")

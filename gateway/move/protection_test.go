@@ -152,7 +152,7 @@ func TestRenamedMetadataOfOldObjectsIsFound(t *testing.T) {
 	}
 }
 
-func TestWhatNoCopyGetsIsNamed(t *testing.T) {
+func TestUncopiedSettingsAreListed(t *testing.T) {
 	const current, old = "<Version><Key>a</Key><IsLatest>true</IsLatest></Version>", "<Version><Key>a</Key><IsLatest>false</IsLatest></Version>"
 	for versions, want := range map[string]string{current: "[hidden]", current + old: "[hidden versions]"} {
 		source := newServer(fill(0, 0))

@@ -92,7 +92,7 @@ func TestTextsAndListsOfEveryLengthSurvive(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoValueIsRefused(t *testing.T) {
+func TestMalformedValueIsRejected(t *testing.T) {
 	for name, try := range map[string]struct {
 		bytes string
 		read  func(*Codec)

@@ -21,7 +21,7 @@ func TestAGatewayFindsTheKeyOfALink(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoLink(t *testing.T) {
+func TestPathsThatAreNoLink(t *testing.T) {
 	begins, secret := New(key, [Entropy]byte{})
 	for name, path := range map[string]string{
 		"an object":                      "/photos/-/a",

@@ -25,7 +25,7 @@ func TestASecretInEveryFormIsTheSame(t *testing.T) {
 	})
 }
 
-func TestWhatNobodySeesIsNoPartOfASecret(t *testing.T) {
+func TestInvisibleCharactersAreNoPartOfSecret(t *testing.T) {
 	for text, want := range map[string]error{
 		"": ErrNotOneLine, "\r\n": ErrNotOneLine, "a\nb": ErrExtraLine, "secret ": ErrBlankEnd, "secret\t\n": ErrBlankEnd,
 		" secret": nil, `"secret"`: nil, "secret\r\n \r\n\t\n": nil, "secret \n\n": ErrBlankEnd, "\nsecret": ErrNotOneLine, "a\rb": ErrNotOneLine,

@@ -433,9 +433,9 @@ func TestADeletedPolicyGivesNothing(t *testing.T) {
 	w.wantReady("photos", "users", "ann", "False Refused: NoSuchEntity: Policy alone does not exist")
 }
 
-// TestWhatIsTakenAwayDoesNotWaitForTheRest changes each resource so that it takes something away, and names what does
+// TestRevocationAppliesDespiteInvalidReferences changes each resource so that it takes something away, and names what does
 // not exist too.
-func TestWhatIsTakenAwayDoesNotWaitForTheRest(t *testing.T) {
+func TestRevocationAppliesDespiteInvalidReferences(t *testing.T) {
 	w, now := newWorld(t), time.Now()
 	w.add("photos", `
 		policies guard {document: {Version: "2012-10-17", Statement: [{Effect: Deny, Action: "s3:*", Resource: "arn:aws:s3:::secret/*"}]}}
@@ -505,9 +505,9 @@ func TestKeysEndWhateverElseTheirResourceSays(t *testing.T) {
 	}
 }
 
-// TestNobodyGetsMoreThanTheNamespaceHas has a line for each way in which somebody could gain something by a
+// TestResourceGrantsNoMoreThanItsNamespaceHas has a line for each way in which somebody could gain something by a
 // resource.
-func TestNobodyGetsMoreThanTheNamespaceHas(t *testing.T) {
+func TestResourceGrantsNoMoreThanItsNamespaceHas(t *testing.T) {
 	w, now := newWorld(t), time.Now()
 	other, _, err := client.Do(t.Context(), w.root, v1.CreateAccount, v1.AccountChange{Name: new("videos")})
 	if err != nil {

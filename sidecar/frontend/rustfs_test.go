@@ -42,8 +42,8 @@ func TestRustFSWebhook(t *testing.T) {
 	}
 }
 
-// TestWhoSharesAtRustFSNeedsThePermission: RustFS keeps the ACL of an upload, and asks for s3:PutObject alone.
-func TestWhoSharesAtRustFSNeedsThePermission(t *testing.T) {
+// TestUploadWithACLAtRustFSNeedsACLPermission: RustFS keeps the ACL of an upload, and asks for s3:PutObject alone.
+func TestUploadWithACLAtRustFSNeedsACLPermission(t *testing.T) {
 	store := memstore.New()
 	for name, actions := range map[string]string{"all": `"s3:*"`, "writer": `"s3:PutObject","s3:CreateBucket"`} {
 		u := &iam.User{Account: iam.FirstAccount, Name: name, Path: "/", ID: iam.UniqueID("AIDA" + name), Status: iam.Active, Inline: []iam.InlinePolicy{

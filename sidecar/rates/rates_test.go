@@ -38,7 +38,7 @@ func TestALimitHolds(t *testing.T) {
 	}
 }
 
-func TestWhoAsksWhatIsLeftTakesNothing(t *testing.T) {
+func TestQueryingBalanceTakesNoTokens(t *testing.T) {
 	table, now := New(), iam.Time(1e12)
 	one := physics(iam.Limits{Requests: 1})
 	for range 2 {
@@ -57,7 +57,7 @@ func TestWhoAsksWhatIsLeftTakesNothing(t *testing.T) {
 	}
 }
 
-func TestWhatIsKnownLaterIsADebt(t *testing.T) {
+func TestBytesReportedLaterBecomeDebt(t *testing.T) {
 	table, limits, now := New(), physics(iam.Limits{Download: 100}), iam.Time(1e12)
 	read := func() bool { return take(table, now, limits, Use{Requests: 1, Download: 1}) < 0 }
 	if !read() {
@@ -241,8 +241,8 @@ func TestBodiesFlowAtTheLimit(t *testing.T) {
 	}
 }
 
-// TestWhoLeavesGivesBack what was taken, at the limits that had their turn.
-func TestWhoLeavesGivesBack(t *testing.T) {
+// TestCancellationReturnsTokens at the limits that had their turn.
+func TestCancellationReturnsTokens(t *testing.T) {
 	table, now := New(), iam.Time(1e12)
 	alice := physics(iam.Limits{Requests: 1})
 	for range 100 {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestWhatDidNotRunIsListedAndTheRestIsAsGoTestPrintsIt(t *testing.T) {
+func TestSkippedTestsAreListedAndOutputIsUnchanged(t *testing.T) {
 	events := `{"Action":"start","Package":"p"}
 {"Action":"output","Package":"p","Test":"TestA","Output":"=== RUN   TestA\n"}
 {"Action":"output","Package":"p","Test":"TestA/curl","Output":"    a_test.go:1: NOT TESTED: there is no curl\n"}

@@ -349,7 +349,7 @@ func TestSyslogGetsDatagrams(t *testing.T) {
 	}
 }
 
-func TestWhatCannotWorkIsRefusedAtTheStart(t *testing.T) {
+func TestInvalidForwardingIsRejectedAtStart(t *testing.T) {
 	for _, c := range []Config{
 		{URL: ""}, {URL: "localhost:514"}, {URL: "syslog:///dev/log"}, {URL: "ftp://h/x"}, {URL: "file://host/x"}, {URL: "https:///x"}, {URL: "syslog://h/x"},
 		{URL: "syslog://h", TokenFile: "token"}, {URL: "https://h/x", Authorities: "nowhere"}, {URL: "https://u:secret@h:port/"},

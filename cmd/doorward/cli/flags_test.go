@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestWhatIsEmptyIsNotMissing has variables that are not set where an argument or flag names whose, narrows what is given,
+// TestEmptyArgumentIsNotTreatedAsOmitted has variables that are not set where an argument or flag names whose, narrows what is given,
 // or names where.
-func TestWhatIsEmptyIsNotMissing(t *testing.T) {
+func TestEmptyArgumentIsNotTreatedAsOmitted(t *testing.T) {
 	t.Parallel()
 	asked := 0
 	store := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked++ }))

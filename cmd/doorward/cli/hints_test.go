@@ -167,7 +167,7 @@ func texts(t *testing.T, visit func(at, text string)) {
 	}
 }
 
-func TestWhatIsMissingCanBeLookedUp(t *testing.T) {
+func TestNotFoundErrorNamesListCommand(t *testing.T) {
 	t.Parallel()
 	walk(newRoot(&app{Process: Process{Getenv: func(string) string { return "" }}}), func(cmd *cobra.Command) {
 		for _, match := range quotedCommand.FindAllStringSubmatch(missing(cmd, ""), -1) {

@@ -41,9 +41,9 @@ func serving(t *testing.T, use func(address string), change func(*config.Gateway
 	}
 }
 
-// TestWhatIsNoKeyIsRefused, so that it does not sign: the S3 server would only say that the key
+// TestMalformedBackendKeyIsRejected, so that it does not sign: the S3 server would only say that the key
 // is wrong.
-func TestWhatIsNoKeyIsRefused(t *testing.T) {
+func TestMalformedBackendKeyIsRejected(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "backend.key")
 	for text, want := range map[string]string{
 		"backend:it's {a} \"secret\"": "", "backend:it's{a}\"secret\"": "backend", "\ufeffbackend:secret\r\n": "backend", "[default]\naws_access_key_id = backend\naws_secret_access_key = secret\n": "backend",
