@@ -27,7 +27,7 @@ import (
 	"github.com/doorward/doorward/internal/tier"
 )
 
-// These tests hold the laws of docs/reference/guarantees.md, whatever calls there are: random sequences of calls by random callers, through
+// These tests hold the laws of docs/concepts/authorization.md, whatever calls there are: random sequences of calls by random callers, through
 // every way in that changes identities. A sequence that breaks a law is made as short as it gets. The suite chaos runs more of them.
 
 // lawful draws n sequences from a fixed seed. The suite chaos draws 20 times more from a random seed, and DOORWARD_SEQUENCES sets

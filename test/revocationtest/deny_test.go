@@ -116,7 +116,7 @@ var places = []place{
 // exception is a pattern of deviations, which have the form "EFFECT, PLACE, CREDENTIAL: WHAT". It must occur for each of its kinds.
 type exception struct {
 	kinds, pattern string
-	reference      string // the words in docs/reference/policy-reach.md
+	reference      string // the words in docs/concepts/authorization.md
 }
 
 var exceptions = []exception{
@@ -223,7 +223,7 @@ func TestEveryStatementReachesEveryCaller(t *testing.T) {
 }
 
 func TestTheReferenceListsEveryException(t *testing.T) {
-	page, err := os.ReadFile("../../docs/reference/policy-reach.md")
+	page, err := os.ReadFile("../../docs/concepts/authorization.md")
 	if err != nil {
 		t.Fatal(err)
 	}
