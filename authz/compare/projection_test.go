@@ -18,7 +18,7 @@ func compareAllCallers(old, new *policy.Document) (wider, narrower outcome) {
 		p := projection{setting: set}
 		for side, d := range c.pair {
 			for _, text := range bareStatements(d) {
-				p.speaks[side] = append(p.speaks[side], speaks(set, text, newParser()))
+				p.speaks[side] = append(p.speaks[side], (&principalMatcher{parse: newParser()}).speaks(set, text))
 			}
 		}
 		c.projected = append(c.projected, p)
