@@ -29,7 +29,7 @@ func (m AES256Mode) Validate() error {
 	case "", AES256DisksEncrypted, AES256Reject:
 		return nil
 	}
-	return fmt.Errorf("%q is unknown: want %s or %s", string(m), AES256DisksEncrypted, AES256Reject)
+	return fmt.Errorf("%q is unknown: want %s if the S3 server's disks are encrypted, or else %s", string(m), AES256DisksEncrypted, AES256Reject)
 }
 
 // checkAES256 applies the mode to a write. Other kinds of encryption have been checked before.

@@ -24,6 +24,15 @@ var replacedCommands = map[string]string{
 	"simulate": "Use `doorward explain`, and repeat --resource for each resource: explain does not split it at commas.",
 }
 
+// replacedFlags has the current names of the flags of release 0.21 that are gone. Each command has at most one of them.
+var replacedFlags = map[string][]string{
+	"because":     {"reason", "comment"},
+	"ends-within": {"expires-within"},
+	"guard-rail":  {"service-control-policy"},
+	"nobody":      {"clear"},
+	"patience":    {"wait-timeout"},
+}
+
 // rejectCommand returns the error for a word that names no command of a group.
 func rejectCommand(group *cobra.Command, typed string) error {
 	err := fmt.Errorf("unknown command %q", group.CommandPath()+" "+typed)
@@ -62,17 +71,31 @@ func explainFlagError(cmd *cobra.Command, err error) error {
 	if words := cmd.Flags().Args(); len(words) > 0 && strings.HasSuffix(cmd.Use, " COMMAND") {
 		return rejectCommand(cmd, words[0])
 	}
-	unknown, isUnknown := errors.AsType[*pflag.NotExistError](err)
-	if isUnknown && config.ExplainRemoved(unknown.GetSpecifiedName()) != "" {
-		return withHint(err, "%s.", config.ExplainRemoved(unknown.GetSpecifiedName()))
-	}
-	if isUnknown && strings.HasPrefix(unknown.GetSpecifiedName(), "password") {
-		if cmd.Flags().Lookup("secret-key") != nil {
-			return withHint(err, "A user's password is the secret key: use --secret-key or --secret-key-file.")
-		}
-		if cmd.HasParent() && cmd.Parent().Name() == "user" {
-			return withHint(err, "A user's password is the secret key: set it with `doorward user secret NAME --secret-key -`.")
+	if unknown, isUnknown := errors.AsType[*pflag.NotExistError](err); isUnknown {
+		if hint := explainUnknownFlag(cmd, unknown.GetSpecifiedName()); hint != "" {
+			return withHint(err, "%s", hint)
 		}
 	}
 	return withHint(err, "See `%s --help`.", cmd.CommandPath())
+}
+
+// explainUnknownFlag returns the upgrade step for a flag that is gone, the advice for a likely guess, or else "".
+func explainUnknownFlag(cmd *cobra.Command, name string) string {
+	for _, current := range slices.Concat(replacedFlags[name], []string{config.CurrentFlag(name)}) {
+		if cmd.Flags().Lookup(current) != nil {
+			return "Use --" + current + "."
+		}
+	}
+	isPassword := strings.HasPrefix(name, "password")
+	switch {
+	case config.ExplainRemoved(name) != "":
+		return config.ExplainRemoved(name) + "."
+	case name == "socket" && cmd.Name() == "dev":
+		return config.ExplainRemoved("versitygw_socket") + "."
+	case isPassword && cmd.Flags().Lookup("secret-key") != nil:
+		return "A user's password is the secret key: use --secret-key or --secret-key-file."
+	case isPassword && cmd.HasParent() && cmd.Parent().Name() == "user":
+		return "A user's password is the secret key: set it with `doorward user secret NAME --secret-key -`."
+	}
+	return ""
 }
