@@ -12,7 +12,7 @@ func TestTheLogHasEachChangeOnce(t *testing.T) {
 		"a call and its change are one entry":      {"b@2 a@1", "b@2 a@1", "b/b a/a"},
 		"a call can have no change":                {"c@3 b@2 a@1", "c@3 a@1", "c/c b/ a/a"},
 		"an automatic change has no call":          {"c@3 a@1", "c@3 @2 @2 a@1", "c/c /auto /auto a/a"},
-		"each step of an import has its call":      {"a@1 a@1", "a@1 a@1 | a@1", "a/a a/a a/a"},
+		"the steps of an import are one entry":     {"a@1 a@1", "a@1 a@1 | a@1", "a/a"},
 		"pages end at different entries":           {"c@3 | | b@2 a@1", "c@3 b@2 | a@1", "c/c b/b a/a"},
 		"the order of commits is not that of time": {"a@1 x@3 b@2", "a@1 b@2", "a/a b/b x/"},
 		"older calls outlast the history":          {"b@2 a@1", "b@2", "b/b a/"},

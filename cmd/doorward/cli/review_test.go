@@ -32,7 +32,7 @@ func TestNamesSurviveASpreadsheet(t *testing.T) {
 // TestAReviewedListInEveryFormIsRead, with a column that somebody has added.
 func TestAReviewedListInEveryFormIsRead(t *testing.T) {
 	t.Parallel()
-	table := [][]string{append(reviewColumns, "COMMENT"), {"keep", "user", "ann", "group", "ops", "", "", "", "", "", "stays"}, {"End", "user", "007", "policy", "arn:aws:iam::1:policy/a", "", "", "", "", "", "left"}}
+	table := [][]string{append(reviewColumns, "COMMENT"), {"keep", "user", "ann", "group", "ops", "", "", "", "", "", "", "stays"}, {"End", "user", "007", "policy", "arn:aws:iam::1:policy/a", "", "", "", "", "", "", "left"}}
 	for form, text := range textfiletest.Sheets(table) {
 		textfiletest.Each(t, text, func(t *testing.T, file string) {
 			content, err := textfile.Read(file, 1<<20)

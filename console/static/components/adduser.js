@@ -57,6 +57,7 @@ export function userCreator() {
     const body = { ...user, path: isApplication ? "/applications/" : "/", secret_key: secret };
     const created = { ...await send(body, JSON.stringify([kind, values])), kind };
     if (!secret) return withAccessKey(created);
-    return { ...created, secret_access_key: secret, about: created.access_key_id !== user.name && notItsName(user.name) };
+    const about = created.access_key_id !== user.name && notItsName(user.name);
+    return { ...created, secret_access_key: secret, about };
   };
 }

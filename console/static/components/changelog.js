@@ -43,7 +43,8 @@ export const recordOf = ({ call, change }) => change || call;
  */
 export function wordEntry(entry, nameAccount) {
   const { text, remark } = describeEntry(entry);
-  const nameOf = (id) => entry.change?.account_names?.[id] || nameAccount(id); // a deleted account is only in the change
+  // A deleted account has its name only in the change.
+  const nameOf = (id) => entry.change?.account_names?.[id] || nameAccount(id);
   const withNames = (words) => words?.replace(/\baccount (\d{12})\b/g, (_, id) => `account ${nameOf(id)}`);
   return { text: withNames(text), remark: withNames(remark) };
 }

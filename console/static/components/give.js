@@ -211,7 +211,9 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
     // A caller who cannot see the present access does not remove its expiration.
     const body = { ...grant, expires: expires || (before ? null : undefined), [found.kind]: found.value };
     const { given } = await v1("POST", ["grants"], { body });
-    const told = dn ? `The service accounts of ${who} now have access. LDAP sign-ins do not.` : `${who} now has access.`;
+    const told = dn
+      ? `The service accounts of ${who} now have access. LDAP sign-ins do not.`
+      : `${who} now has access.`;
     return { given, grant, to: found, told };
   };
   const undo = async ({ given, grant, to }) => {

@@ -55,5 +55,6 @@ export const findDN = async ({ kind, value }) =>
  */
 export const describeLDAPReach = (dn) => [
   " Sign-ins with the LDAP password get only the policies of LDAP entries. ",
-  might("iam:AttachUserPolicy") && button("Attach a policy to the LDAP entry", () => attachToEntry(renew, dn), "inline"),
+  might("iam:AttachUserPolicy") &&
+    button("Attach a policy to the LDAP entry", () => attachToEntry(renew, dn), "inline"),
 ];

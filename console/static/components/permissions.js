@@ -146,7 +146,8 @@ const attached = (kind, name, whose, own) => section("Attached policies", async 
 export function attach(kind, name, policies, Expires) {
   const whose = { [kind + "Name"]: name };
   return allOrNone(policies, {
-    list: async () => (await all(each(`ListAttached${kind}Policies`, "AttachedPolicies", whose))).map((p) => p.PolicyArn),
+    list: async () =>
+      (await all(each(`ListAttached${kind}Policies`, "AttachedPolicies", whose))).map((p) => p.PolicyArn),
     add: (PolicyArn) => query(`Attach${kind}Policy`, { ...whose, PolicyArn, Expires }),
     remove: (PolicyArn) => query(`Detach${kind}Policy`, { ...whose, PolicyArn }),
   });

@@ -52,7 +52,8 @@ export const quotaField = (quota, most) => ({
  * @param {Record<string, string>} values
  * @param {string[]} names
  */
-export const limitsIn = (values, names) => Object.fromEntries(names.map((quota) => [quota, Number(values[quota] || 0)]));
+export const limitsIn = (values, names) =>
+  Object.fromEntries(names.map((quota) => [quota, Number(values[quota] || 0)]));
 
 /**
  * Says which limits a request sets, and that there are no others.

@@ -161,7 +161,9 @@ async function rotate(k) {
       // a rotation must not make temporary access permanent
       {
         ...expiry, name: "until", label: "Expiration of the new key",
-        ...own && { required: true, value: isExpired ? "" : dayOf(own), hint: "Required, because the old key has one." },
+        ...own && {
+          required: true, value: isExpired ? "" : dayOf(own), hint: "Required, because the old key has one.",
+        },
       },
     ],
     run: async ({ days, expires: typed, until }) => {

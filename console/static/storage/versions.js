@@ -63,7 +63,9 @@ export async function restoreDeleted(bucket, key) {
 export async function purgeDeleted(bucket, key) {
   const versions = await listVersions(bucket, key);
   if (versions[0]?.size !== undefined) throw new Error("The file exists again, and was not deleted.");
-  for (const { id } of versions.reverse()) await own(() => s3("DELETE", bucket, key, { parameters: { versionId: id } }));
+  for (const { id } of versions.reverse()) {
+    await own(() => s3("DELETE", bucket, key, { parameters: { versionId: id } }));
+  }
 }
 
 /**
