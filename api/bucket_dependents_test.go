@@ -98,3 +98,16 @@ func TestABucketDeletionSurvivesAConcurrentlyDeletedLink(t *testing.T) {
 	w.want(w.bucketStep(w.root, "DELETE", "1", "deleted"), 204, "")
 	w.wantDependents(otherDependents...)
 }
+
+func TestOnlyAnAuthorizedDeletionForgetsTheSizeOfABucket(t *testing.T) {
+	t.Parallel()
+	var forgotten []string
+	w := newWorldAs(t, call.Config{ForgetStored: func(bucket string) { forgotten = append(forgotten, bucket) }})
+	witness := hex.EncodeToString([]byte(aGateway))
+	w.direct(w.tenant("tenant", allow("*", "*")), "DELETE", "/foreign", "deleted", witness)
+	w.direct(w.root, "DELETE", "/unwitnessed", "deleted", "")
+	w.direct(w.root, "DELETE", "/photos", "deleted", witness)
+	if !slices.Equal(forgotten, []string{"photos"}) {
+		t.Errorf("the sizes of %q were forgotten", forgotten)
+	}
+}

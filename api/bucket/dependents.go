@@ -15,8 +15,8 @@ import (
 const maxDependents = 250
 
 // deleteDependents deletes the links and approvers of a bucket that a gateway has deleted, so that they do not apply to a new bucket
-// with the same name. It precedes the deletion of the record, whose policy may be what allows the call. Grants remain, because scripts
-// recreate buckets.
+// with the same name, and its measured size, which would keep it in the list of buckets. It precedes the deletion of the record, whose
+// policy may be what allows the call. Grants remain, because scripts recreate buckets.
 func deleteDependents(c *call.Call, asked *s3.Result) error {
 	if state := c.HTTP.Header.Get(stateHeader); state != "deleted" && state != "missing" || !isWitnessed(c) {
 		return nil
@@ -24,9 +24,13 @@ func deleteDependents(c *call.Call, asked *s3.Result) error {
 	for {
 		err := c.ProposeAsSeen(func() (iam.Command, error) {
 			b := BucketNamed(c, asked.Bucket)
-			deletions := listDependents(c.View, &b.Bucket)
-			if len(deletions) == 0 || authorizeCall(c, asked, b) != nil || checkDeletion(c, b) != nil {
+			if authorizeCall(c, asked, b) != nil || checkDeletion(c, b) != nil {
 				return nil, ErrNoChange // the next step reports a denial
+			}
+			deletions := listDependents(c.View, &b.Bucket)
+			if len(deletions) == 0 {
+				c.Node.ForgetStored(b.Name)
+				return nil, ErrNoChange
 			}
 			return iam.Batch{Commands: deletions}, nil
 		})

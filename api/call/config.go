@@ -96,6 +96,8 @@ type Config struct {
 	Stored func(bucket string) (iam.Stored, bool)
 	// AllStored tells the same of every bucket that gateways have reported; see [iam.Stored.Unmeasured]. Default: nothing is known.
 	AllStored func() []iam.Stored
+	// ForgetStored reports that a bucket was deleted. Default: nothing happens.
+	ForgetStored func(bucket string)
 	// StoredOn returns the last known size of each bucket on a day. Default: nothing is known.
 	StoredOn func(iam.Day) ([]iam.Stored, error)
 	// Audit keeps a record of every call of somebody who was authenticated; default:
@@ -155,6 +157,9 @@ func (c *Config) complete() error {
 	}
 	if c.AllStored == nil {
 		c.AllStored = func() []iam.Stored { return nil }
+	}
+	if c.ForgetStored == nil {
+		c.ForgetStored = func(string) {}
 	}
 	if c.StoredOn == nil {
 		c.StoredOn = func(iam.Day) ([]iam.Stored, error) { return nil, nil }

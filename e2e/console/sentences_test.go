@@ -182,11 +182,17 @@ func TestBucketNamesAreLookedUp(t *testing.T) {
 		b.fill("To confirm, type delete", "delete")
 		b.press("Delete permanently")
 		b.see("No deleted files.")
+		wait.Until(t, "the bucket is measured", func() bool {
+			return strings.Contains(s.doorward(t, "bucket", "show", "old", "--output", "json"), `"stored"`)
+		})
 		b.press("Delete the bucket")
 		b.see("The grants of ida will be revoked.")
 		b.review("delete-bucket")
 		b.press("Delete")
 		b.see("Deleted.")
+		if listed := s.doorward(t, "bucket", "list", "--output", "json"); strings.Contains(listed, `"old"`) {
+			t.Errorf("the deleted bucket is listed: %s", listed)
+		}
 
 		s.putFiles(t, "old", "", "old/f", "secret")
 		wantLink(t, links["old/f"], false)
