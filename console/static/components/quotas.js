@@ -52,8 +52,10 @@ export const quotaField = (quota, most) => ({
  * @param {Record<string, string>} values
  * @param {string[]} names
  */
-export const limitsIn = (values, names) =>
-  Object.fromEntries(names.map((quota) => [quota, Number(values[quota] || 0)]));
+export const limitsIn = (values, names) => Object.fromEntries(names.map((quota) => {
+  if (values[quota] && !(Number(values[quota]) > 0)) throw new Error(`${labels[quota]} must be greater than 0.`);
+  return [quota, Number(values[quota] || 0)];
+}));
 
 /**
  * Says which limits a request sets, and that there are no others.

@@ -1,6 +1,6 @@
 // Who was given what, by whom and until when, so that somebody can look through it now and then.
 
-import { list, query, who } from "../api.js";
+import { list, now, query, who } from "../api.js";
 import { finder } from "../finder.js";
 import { face } from "../icons.js";
 import { lastUse, link, named, note, since, title, when } from "../view.js";
@@ -24,6 +24,9 @@ const kinds = { all: ["All"], ending: ["With expiration", (r) => r.expires], idl
 
 const describeUse = (r) => (r.used_elsewhere ? "Not in 90 days" : [lastUse(r.last_used), r.bucket_unknown && note("Used, bucket unknown")]);
 
+const describeExpiry = ({ expires }) =>
+  (expires ? [when(expires), Date.parse(expires) <= now().getTime() && note("Expired")] : "Never");
+
 // ownGroups are the caller's groups among the rows that were read.
 const ownGroups = new Set();
 
@@ -40,6 +43,6 @@ const isOwn = ({ kind, name }) => ({ user: name === who.user, group: ownGroups.h
 export const review = () => [title("Access"), note("All permissions of users, applications and groups. Select the permissions that are no longer needed, and revoke them."), finder({
   titles: ["Principal", "Permission", "Granted", "Last used", "Expires"], headers: ["Who", "Has", "Since", "Last used", "Ends"], name: (r) => `${r.name}: ${r.what}`, kinds, file: "access-review", empty: "No permissions granted yet.",
   records,
-  cells: (r) => [named(face(r.name, r.kind), link(r.name, pages[r.kind] || "users", r.name)), what(r), r.since ? since(r.since) : r.via ? `By the ${r.via}` : "", describeUse(r), r.expires ? when(r.expires) : "Never"],
+  cells: (r) => [named(face(r.name, r.kind), link(r.name, pages[r.kind] || "users", r.name)), what(r), r.since ? since(r.since) : r.via ? `By the ${r.via}` : "", describeUse(r), describeExpiry(r)],
   actions: [{ verb: "Revoke", needs: "iam:DeleteUserPolicy", danger: true, text: "The selected permissions are revoked immediately. Access from other sources is not affected.", change, last: isOwn, run: end }],
 })];

@@ -88,7 +88,7 @@ const enablePublicAccess = (bucket) => dialog({
     }
     const Resource = `arn:aws:s3:::${bucket}/${folder.replace(/[*?$]/g, "$${$&}")}*`;
     const statement = { Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource };
-    return writePolicy(bucket, read, [...read.statements, statement]);
+    await writePolicy(bucket, read, [...read.statements, statement]); // its warning would repeat the dialog
   },
 });
 
