@@ -87,14 +87,27 @@ func (s clockedStore) wantRead(t *testing.T, want int, user, path string) {
 	})
 }
 
-// startOldStore returns a store of 100 days. The user idle has made a request only on the first day, and busy also today.
-func startOldStore(t *testing.T) clockedStore {
+// recordReads sets the clock, and records reads of the bucket archive at that time.
+func (s clockedStore) recordReads(at time.Time, user string, requests uint64) {
+	s.offset.Store(int64(time.Until(at)))
+	s.node.RecordUsage([]iam.Usage{{
+		Hour: iam.At(at).Hour(), Account: iam.FirstAccount, Bucket: "archive", Principal: iam.ARN("arn:aws:iam::000000000000:user/" + user),
+		Kind: "read", Requests: requests, Successes: requests,
+	}})
+}
+
+// startOldStore returns a store of 100 days, with usage around a midnight. The user idle has used a key only on the first day, and
+// busy also today.
+func startOldStore(t *testing.T, midnight time.Time) clockedStore {
 	s := startClocked(t, -100*day)
 	for _, name := range []string{"idle", "busy"} {
 		s.post(t, "/v1/users", `{"name":"`+name+`","secret_key":"`+password+`","grants":[{"bucket":"photos","access":["read"]}]}`)
 		s.wantRead(t, http.StatusOK, name, "/photos/a")
 	}
 	first := iam.At(s.now())
+	s.recordReads(midnight.Add(-time.Minute), "idle", 700)
+	s.recordReads(midnight.Add(time.Minute), "idle", 50)
+	s.recordReads(midnight.Add(day+time.Minute), "busy", 9)
 	s.offset.Store(0)
 	s.wantRead(t, http.StatusOK, "busy", "/photos/a")
 	s.node.RecordUses([]iam.Use{{Key: "idle", Time: first}, {Key: "busy", Time: iam.At(s.now())}}) // a sidecar reports them once an hour
@@ -106,17 +119,9 @@ func startOldStore(t *testing.T) clockedStore {
 }
 
 func TestPagesOfAnOldStore(t *testing.T) {
-	s := startOldStore(t)
 	year, month, _ := time.Now().UTC().Date()
 	midnight := time.Date(year, month-1, 1, 0, 0, 0, 0, time.UTC) // the beginning of the last month
-	row := func(at time.Time, user string, requests uint64) iam.Usage {
-		principal := iam.ARN("arn:aws:iam::000000000000:user/" + user)
-		return iam.Usage{Hour: iam.At(at).Hour(), Account: iam.FirstAccount, Bucket: "archive", Principal: principal, Kind: "read", Requests: requests, Successes: requests}
-	}
-	s.authorizer.UsageUnsent([]iam.Usage{row(midnight.Add(-time.Hour), "idle", 700), row(midnight, "idle", 50), row(midnight.Add(day), "busy", 9)})
-	wait.Until(t, "the usage is reported", func() bool {
-		return strings.Contains(s.doorward(t, "usage", "--month", midnight.Format("2006-01")), "archive")
-	})
+	s := startOldStore(t, midnight)
 	b := open(t, s.Endpoint)
 	b.ask("Emulation.setTimezoneOverride", map[string]any{"timezoneId": "America/Los_Angeles"})
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)
