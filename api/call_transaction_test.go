@@ -111,15 +111,20 @@ func TestAProviderLosesNoChangeOfAGroup(t *testing.T) {
 		name, first, meanwhile, method, displayName, members string
 	}{
 		{"an attribute and the name", `{"Operations":[{"op":"replace","path":"externalId","value":"x"}]}`,
-			`{"Operations":[{"op":"replace","path":"displayName","value":"TEAM"}]}`, "PATCH", "TEAM", "ann"},
+			`{"displayName":"TEAM","members":[` + member(ann) + `]}`, "PATCH", "TEAM", "ann"},
 		{"all members and one more", `{"displayName":"team","members":[` + member(bob) + `]}`,
 			`{"Operations":[{"op":"add","path":"members","value":[` + member(cid) + `]}]}`, "PUT", "team", "bob"},
 		{"members that are there and another who is taken out", `{"Operations":[{"op":"add","path":"members","value":[` + member(ann) + `,` + member(bob) + `]}]}`,
-			`{"Operations":[{"op":"remove","path":"members","value":[` + member(ann) + `]}]}`, "PATCH", "team", "ann bob"},
+			`{"displayName":"team","members":[]}`, "PATCH", "team", "ann bob"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			id := p.must("POST", "/Groups", `{"displayName":"team","members":[`+member(ann)+`]}`, 201)["id"].(string)
-			p.amid(func() { p.must("PATCH", "/Groups/"+id, row.meanwhile, 204) })
+			other := map[string]string{"PATCH": "PUT", "PUT": "PATCH"}[row.method] // one node runs the PATCH calls of a group in turn
+			p.amid(func() {
+				if status, said := p.scim(other, "/Groups/"+id, row.meanwhile); status >= 300 {
+					t.Errorf("the concurrent change: %d %v", status, said)
+				}
+			})
 			if status, said := p.scim(row.method, "/Groups/"+id, row.first); status >= 300 {
 				t.Fatalf("%d %v", status, said)
 			}
