@@ -16,7 +16,7 @@ var withoutTenantData = map[string]string{
 	"Readiness": "the node's health", "Informed": "the node's health", "Stale": "the node's health", "CertificateExpires": "the node's health",
 	"Gateways": "only the operator's routes use it", "IsAuditIncomplete": "the node's health",
 	"Forked": "a time", "UsageGaps": "times", "Metrics": "not a route of the API", "Console": "static files",
-	"Notify": "it returns nothing", "Observe": "it returns nothing", "Used": "it returns nothing",
+	"Notify": "it returns nothing", "Observe": "it returns nothing", "Used": "it returns nothing", "ForgetStored": "it returns nothing",
 }
 
 // checkNodeData fails if a node has a source of data that the test leaves empty, because a route could reveal it unnoticed.

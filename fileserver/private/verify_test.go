@@ -237,7 +237,7 @@ func TestTagsSurviveACopyWithAttributeNamesInLowerCase(t *testing.T) {
 		s.put(key, "content", "k=v")
 	}
 	forEachFile(t, dirs, func(path string, _ fs.FileInfo) {
-		names, err := xattrStore{}.listNames(path, make([]byte, 1<<10))
+		names, err := xattrStore{}.listNames(attributeSource{path, -1}, make([]byte, 1<<10))
 		must(t, err)
 		for _, name := range names {
 			value := make([]byte, 1<<10)
