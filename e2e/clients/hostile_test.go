@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -68,9 +67,8 @@ var hostile = []struct {
 
 // TestHostileKeys sends targets byte for byte through every front. Each is decided about
 // as the key that it is, and stored and read under that key, or refused if a server could
-// take it for a key in another folder, or for one that is denied. Versitygw, whose keys are
-// paths, cleans them before it asks: what counts is that it asks about the key that it
-// then uses, or refuses.
+// take it for a key in another folder, or for one that is denied. Before versitygw, whose keys
+// are paths, the gateway rejects every key that the server would clean.
 func TestHostileKeys(t *testing.T) {
 	eachFront(t, func(t *testing.T, where theatre) {
 		front := strings.ReplaceAll(where.name, "_", "-")
@@ -92,10 +90,6 @@ func TestHostileKeys(t *testing.T) {
 			atProxy := slices.ContainsFunc(proxies, func(p proxy) bool { return p.name == where.name }) // which does not know the server behind
 			fill := strings.NewReplacer("BUCKET", bucket, "escaped", escaped)
 			target, key := "/"+bucket+"/"+fill.Replace(tt.target), fill.Replace(tt.key)
-			if where.name == gateway.name {
-				key = strings.TrimPrefix(path.Clean("/"+key), "/")
-				denied = strings.HasPrefix(key, "secret/")
-			}
 			body := "content of " + tt.name
 			status, text := send(t, where, as, http.MethodPut, target, body)
 			got, read := send(t, where, as, http.MethodGet, target, "")
@@ -154,6 +148,9 @@ func TestRealClientsNameHostileKeys(t *testing.T) {
 				keys := slices.Clone(names[c.Name])
 				if keys == nil {
 					keys = []string{everyCharacter, "/a//b/..c/.d"}
+					if where.name == gateway.name { // it rejects empty segments
+						keys[1] = "a/..c/.d"
+					}
 				}
 				for _, key := range keys {
 					key = c.Name + "/" + key
@@ -166,9 +163,6 @@ func TestRealClientsNameHostileKeys(t *testing.T) {
 				for _, stored := range lister(where, bucket)(t) {
 					keys = slices.DeleteFunc(keys, func(key string) bool {
 						key = c.Name + "/" + key
-						if where.name == gateway.name {
-							key = path.Clean(key)
-						}
 						return stored == key || c.Name == "restic" && stored == key+"/config"
 					})
 					if strings.HasPrefix(stored, "secret") {

@@ -44,7 +44,7 @@ func TestAServerServesTheBucketThatWasDecidedAbout(t *testing.T) {
 					{"s3.example.org", "/mine/a", "GetObject mine/a"},
 					{"other.s3.example.org", "/mine/secret", ""},
 					{"mine.s3.example.org", "/other/secret", map[bool]string{true: "GetObject mine/other/secret"}[inHost]},
-					{"mine.s3.example.org", "/a%2Fb//c..%20%C3%BC?versionId=1", map[bool]string{true: "GetObject mine/a/b//c.. ü"}[inHost]},
+					{"mine.s3.example.org", "/a%2Fb//c..%20%C3%BC?x-id=GetObject", map[bool]string{true: "GetObject mine/a/b//c.. ü"}[inHost]},
 					{"mine.s3.example.org", "/?list-type=2", map[bool]string{true: "ListObjectsV2 mine/"}[inHost]},
 				} {
 					got := askHost(t, url, tenant, ask.host, ask.target)
@@ -52,6 +52,9 @@ func TestAServerServesTheBucketThatWasDecidedAbout(t *testing.T) {
 					if served && !strings.Contains(got, " mine/") || ask.want != "" && got != ask.want {
 						t.Errorf("%s, endpoints %q, server %q: http://%s%s: %s, want %q", p.name, endpoints, server, ask.host, ask.target, got, ask.want)
 					}
+				}
+				if got := askHost(t, url, tenant, "s3.example.org", "/mine/a?tagging"); p.name != gated.name && !strings.HasPrefix(got, "refused: 501") {
+					t.Errorf("%s, endpoints %q: an operation outside backend_supports: %s", p.name, endpoints, got)
 				}
 				if slices.Equal(endpoints, names) && server != nil && p.name != gated.name { // the gateway's rules for keys depend on its server
 					t.Run(p.name, func(t *testing.T) {

@@ -73,7 +73,7 @@ func (s *site) callV1(key sigv4.Credentials, endpoint, route string, in, out any
 		body, err = json.Marshal(in)
 		s.must(err)
 	}
-	text, err := s.send(request{method: method, url: endpoint + path, body: string(body), key: key, service: sigv4.IAM, header: http.Header{"Content-Type": {"application/json"}}})
+	text, err := s.send(request{method: method, url: endpoint + path, body: string(body), key: key, service: sigv4.IAM, skew: s.skew, header: http.Header{"Content-Type": {"application/json"}}})
 	if err != nil || out == nil {
 		return err
 	}
