@@ -123,6 +123,7 @@ func (n *nights) finishRecovery(node int) {
 		n.t.Error("buckets are closed, and no alert fires")
 	}
 	n.doorward(node, slices.Concat([]string{"bucket", "assign"}, buckets, []string{"physics"})...)
+	n.doorward(node, "bucket", "assign", "pics", "000000000000")
 	if out, err := finish(buckets); err != nil {
 		n.t.Fatal(out)
 	}

@@ -32,7 +32,7 @@ func TestAFleetThatWasOffForAYearComesBack(t *testing.T) {
 	if err := f.StopSidecar(); err != nil {
 		t.Fatal(err)
 	}
-	set(0)
+	set(0, f.GatewayProcess())
 	for i := range 3 {
 		if err := f.ReplaceNode(ctx, i, node); err != nil {
 			t.Fatal(err)

@@ -23,7 +23,8 @@ func (s *s3Service) start(ctx context.Context, config Config, socket, store stri
 		return "", err
 	}
 	backend, clients, health, secret := free[0], free[1], free[2], rand.Text()
-	err = errors.Join(os.Mkdir(path("objects"), 0o700), os.Mkdir(path("metadata"), 0o700), os.WriteFile(path("backend.key"), []byte("gateway:"+secret), 0o600))
+	err = errors.Join(os.Mkdir(path("objects"), 0o700), os.Mkdir(path("metadata"), 0o700), os.Mkdir(path("gateway-state"), 0o700),
+		os.WriteFile(path("backend.key"), []byte("gateway:"+secret), 0o600))
 	if err != nil {
 		return "", err
 	}
