@@ -187,10 +187,14 @@ func payloadSum(payload string) []declaredChecksum {
 
 // headerChecksums returns the checksums in header. A value that is not valid base64 fails verification.
 func headerChecksums(header http.Header) (sums []declaredChecksum) {
+	const prefix = "x-amz-checksum-"
 	for name, values := range header {
-		digest := sigv4.NewChecksum(strings.ToLower(name))
-		if name == contentMD5 {
+		var digest hash.Hash
+		switch {
+		case name == contentMD5:
 			digest = md5.New()
+		case len(name) > len(prefix) && strings.EqualFold(name[:len(prefix)], prefix): // lowering every name would allocate
+			digest = sigv4.NewChecksum(strings.ToLower(name))
 		}
 		if digest != nil && len(values) > 0 {
 			want, _ := base64.StdEncoding.DecodeString(values[0])
