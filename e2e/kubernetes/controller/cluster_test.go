@@ -97,7 +97,8 @@ func newCluster(t *testing.T) *cluster {
 		t.Fatal("install Debian's etcd-server: ", err)
 	}
 	start(t, etcd, []string{"--data-dir", filepath.Join(c.dir, "etcd")})
-	certificate, key, err := cert.GenerateSelfSignedCertKey(issuer, []net.IP{net.IPv4(10, 96, 0, 1)}, nil)
+	// Every API server's certificate has the name kubernetes.default.svc, by which a node recognizes it.
+	certificate, key, err := cert.GenerateSelfSignedCertKey(issuer, []net.IP{net.IPv4(10, 96, 0, 1)}, []string{"kubernetes.default.svc"})
 	if err != nil {
 		t.Fatal(err)
 	}
