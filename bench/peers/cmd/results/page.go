@@ -28,7 +28,17 @@ type page struct {
 	// While writing:
 	pictures string            // the folder for plots
 	failed   map[string]string // errors by part
-	repeated []string          // the parts of later runs
+	repeated []laterRun
+}
+
+// laterRun has the parts that were measured again in one run.
+type laterRun struct {
+	run   report.Run
+	parts []string
+}
+
+func (l laterRun) String() string {
+	return fmt.Sprintf("`%s` (%s, %s, commit %s)", strings.Join(l.parts, "`, `"), l.run.Started.Format(time.DateOnly), l.run.Processor, l.run.Commit)
 }
 
 //go:embed text/*.tmpl
@@ -92,16 +102,29 @@ func loadPage(dir string, names []string) (*page, error) {
 	}
 	for _, name := range names {
 		if run, ok := runs[name]; ok && run.ID != p.figures.Run.ID {
-			p.repeated = append(p.repeated, fmt.Sprintf("`%s` (%s, commit %s)", name, run.Started.Format(time.DateOnly), run.Commit))
+			p.addRepeated(name, run)
 		}
 	}
 	return p, nil
 }
 
+func (p *page) addRepeated(part string, run report.Run) {
+	at := slices.IndexFunc(p.repeated, func(l laterRun) bool { return l.run.ID == run.ID })
+	if at < 0 {
+		at = len(p.repeated)
+		p.repeated = append(p.repeated, laterRun{run: run})
+	}
+	p.repeated[at].parts = append(p.repeated[at].parts, part)
+}
+
 func (p *page) describeRun() string {
 	text := fmt.Sprintf("Measured by `make bench` on %s.", p.figures.Run)
-	if len(p.repeated) > 0 {
-		text += " These parts are from later runs: " + strings.Join(p.repeated, ", ") + "."
+	var later []string
+	for _, run := range p.repeated {
+		later = append(later, run.String())
+	}
+	if len(later) > 0 {
+		text += " These parts are from later runs: " + strings.Join(later, "; ") + "."
 	}
 	return text
 }

@@ -31,7 +31,7 @@ func TestAFailingPartLosesNoOtherFigures(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	later := report.Run{ID: "later", Commit: "abc", Started: report.NewRun("").Started.AddDate(0, 0, 1)}
+	later := report.Run{ID: "later", Processor: "Z80", Commit: "abc", Started: report.NewRun("").Started.AddDate(0, 0, 1)}
 	if err := o.measureParts(t.Context(), "false", later, []string{"fleet", "scale"}); err != nil { // processes that crash
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestAFailingPartLosesNoOtherFigures(t *testing.T) {
 	for _, want := range []string{
 		"| | offered rate |\n|---|--:|\n| 1 writer | 1,001/s |", "1,002/s", "1,003/s", "1,004/s", "](writes.svg)",
 		"incomplete:** MinIO is missing", "incomplete:** panic: a bug", "asked is NaN", "saved nothing: exit status 1", "incomplete:** it was not measured",
-		"later runs: `fleet` (", "commit abc).",
+		"later runs: `fleet`, `scale` (", "Z80, commit abc).",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q", want)
