@@ -135,7 +135,9 @@ func TestLeavingAServerLosesNoWrite(t *testing.T) {
 		}
 	}
 	waitForEach("writes before the copy", func(w *writer) *atomic.Int64 { return &w.writes }, 50)
-	follow("bucket prepare", true)
+	if out := follow("bucket prepare", true); strings.Contains(out, "hides item/image") != isMinIO {
+		t.Errorf("prepare printed %s", out)
+	}
 	for _, key := range awkwardKeys { // only the comparison finds these changes
 		gateways[0].do(t, request{method: "PUT", bucket: "photos", key: key, body: key, header: pairs("X-Amz-Meta-State", "final")})
 	}
@@ -144,7 +146,7 @@ func TestLeavingAServerLosesNoWrite(t *testing.T) {
 	waitForEach("rejected writes", func(w *writer) *atomic.Int64 { return &w.rejections }, 1)
 	blocks[1] = strings.Replace(blocks[1], "hidden", "hidden,versions", 1)
 	stop() // each writer finishes its pending write after the switch, and overwrites nothing else
-	if out := follow("bucket switch", false); !strings.Contains(out, "Difference (versions)") || strings.Contains(out, "hides item/image") != isMinIO {
+	if out := follow("bucket switch", false); !strings.Contains(out, "Difference (versions)") {
 		t.Errorf("the switch printed %s", out)
 	}
 	writing.Wait()
