@@ -37,7 +37,7 @@ jobs:
           - vulncheck
     # .ci/packages names packages of this Debian release. Tests create network and mount namespaces.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --shm-size 4g
     env:
       DOORWARD_REQUIRE_CLIENTS: "1" # a missing program is a failure, not a skip
@@ -54,7 +54,7 @@ jobs:
         run: |
           DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends bzip2 maven openjdk-17-jdk-headless
           curl -fsSL https://micro.mamba.pm/api/micromamba/linux-64/2.9.0 | tar -xj -C /usr/local bin/micromamba
-          micromamba create -y -q -p /opt/node --override-channels -c conda-forge nodejs=20
+          micromamba create -y -q -p /opt/node --override-channels -c conda-forge nodejs=26
           echo /opt/node/bin >>"$GITHUB_PATH"
       - run: make ${{ matrix.target }}
 
@@ -65,7 +65,7 @@ jobs:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
           cache-dependency-path: "**/go.sum"
       - run: make test
@@ -86,7 +86,7 @@ jobs:
           fetch-depth: 0 # the upgrade test builds the previous release
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
           cache-dependency-path: "**/go.sum"
       - run: kind create cluster --name "$DOORWARD_KIND"

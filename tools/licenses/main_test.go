@@ -80,7 +80,7 @@ func TestModulesWithoutAnAllowedLicenseAreRejected(t *testing.T) {
 // The console is embedded in this way, so a library that is copied into it is covered by the license file beside it.
 func TestEmbeddedFilesBringTheirLicense(t *testing.T) {
 	files := map[string]string{
-		"go.mod":               "module " + ownModule + "\ngo 1.26\n",
+		"go.mod":               "module " + ownModule + "\ngo 1.27\n",
 		"main.go":              "package main\nimport \"embed\"\n//go:embed static\nvar static embed.FS\nfunc main() {}\n",
 		"LICENSE":              iscText,
 		"static/chart/LICENSE": "Copyright (c) Chart authors\n" + iscText,
@@ -104,10 +104,10 @@ func TestEmbeddedFilesBringTheirLicense(t *testing.T) {
 
 func TestAModuleWithoutPublishedSourceIsRejected(t *testing.T) {
 	root := writeTree(t, map[string]string{
-		"go.mod":       "module " + ownModule + "\ngo 1.26\nrequire example.org/m v1.0.0\nreplace example.org/m => ./fork\n",
+		"go.mod":       "module " + ownModule + "\ngo 1.27\nrequire example.org/m v1.0.0\nreplace example.org/m => ./fork\n",
 		"main.go":      "package main\nimport _ \"example.org/m\"\nfunc main() {}\n",
 		"LICENSE":      iscText,
-		"fork/go.mod":  "module example.org/m\ngo 1.26\n",
+		"fork/go.mod":  "module example.org/m\ngo 1.27\n",
 		"fork/m.go":    "package m\n",
 		"fork/LICENSE": iscText,
 	})
