@@ -20,7 +20,7 @@ func startCExample(t *testing.T) string {
 		missing(t, "cc")
 	}
 	program := filepath.Join(t.TempDir(), "server")
-	build := exec.Command("cc", "-std=c99", "-I../clients/c", "-o", program, "../examples/c/server.c", "../clients/c/doorward.c")
+	build := exec.Command("cc", "-std=c2x", "-I../clients/c", "-o", program, "../examples/c/server.c", "../clients/c/doorward.c")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

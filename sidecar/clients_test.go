@@ -46,7 +46,7 @@ func TestClientsInOtherLanguages(t *testing.T) {
 			missing(t, "cc")
 		}
 		program := filepath.Join(t.TempDir(), "test")
-		build := exec.Command(cc, "-std=c99", "-Wall", "-Wextra", "-Wpedantic", "-Werror", "-o", program, "test.c")
+		build := exec.Command(cc, "-std=c2x", "-Wall", "-Wextra", "-Wpedantic", "-Werror", "-o", program, "test.c")
 		build.Dir = "../clients/c"
 		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)

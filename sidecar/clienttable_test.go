@@ -173,7 +173,7 @@ func TestAllClientsReturnTheSameAnswers(t *testing.T) {
 			missing(t, "cc")
 		}
 		program := filepath.Join(t.TempDir(), "ask")
-		if out, err := exec.Command("cc", "-std=c99", "-I../clients/c", "-o", program, "testdata/ask.c").CombinedOutput(); err != nil {
+		if out, err := exec.Command("cc", "-std=c2x", "-I../clients/c", "-o", program, "testdata/ask.c").CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
 		run(t, askWith(program))

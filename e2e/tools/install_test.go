@@ -81,7 +81,7 @@ func installNPM(t *testing.T, file, dir string) {
 
 // installPip resolves no dependencies, so the file must pin them too.
 func installPip(t *testing.T, file, dir string) {
-	run(t, dir, nil, "python3", "-m", "venv", "venv")
+	run(t, dir, nil, "/usr/bin/python3", "-m", "venv", "venv") // the pinned programs have builds for Debian's Python
 	run(t, dir, nil, "venv/bin/pip", "install", "--quiet", "--no-deps", "--no-compile", "--use-pep517", "--requirement", file)
 	run(t, dir, nil, "venv/bin/pip", "check")
 }
