@@ -90,7 +90,7 @@ func (x *exchange) linger(body *upload) {
 	x.gateway.discard(x.in.Context(), body)
 }
 
-// lingerOnConnection drains and closes the connection itself. Since Go 1.27, net/http closes a body for which it has sent no
+// lingerOnConnection drains and closes the connection itself, because net/http closes a body for which it has sent no
 // 100 Continue.
 func (x *exchange) lingerOnConnection(control *http.ResponseController) {
 	if x.out.Header().Get("Content-Length") == "" { // net/http has yet to send the end of the response

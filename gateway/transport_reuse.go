@@ -21,7 +21,7 @@ func (s *backendServer) roundTrip(out *http.Request) (*http.Response, error) {
 	if err != nil || response.StatusCode != statusClientClosed {
 		return response, err
 	}
-	// A transport closes the connection of an unread body. Since Go 1.27, it does so only if the body is large.
+	// A transport closes the connection of an unread body only if the body is large.
 	response.ContentLength = math.MaxInt64
 	response.Body.Close()
 	if pool, ok := s.config.Transport.(interface{ CloseIdleConnections() }); ok && response.Body == http.NoBody {

@@ -5,10 +5,10 @@ import (
 	"io/fs"
 	"os"
 	"strconv"
+	"uuid"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/google/uuid"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 
@@ -25,7 +25,7 @@ type upload struct {
 func (u *upload) part(number int32) location { return u.child(strconv.Itoa(int(number))) }
 
 func (b *Backend) loadUpload(object location, id string) (*upload, error) {
-	if uuid.Validate(id) != nil {
+	if _, err := uuid.Parse(id); err != nil {
 		return nil, s3err.GetNoSuchUploadErr(id)
 	}
 	u := &upload{location: object.uploads().child(id)}

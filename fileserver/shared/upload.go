@@ -10,9 +10,9 @@ import (
 	"io/fs"
 	"path"
 	"time"
+	"uuid"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/google/uuid"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 	"golang.org/x/sys/unix"
@@ -48,7 +48,7 @@ func (s *server) CreateMultipartUpload(ctx context.Context, in s3response.Create
 	if r.isForFolder() {
 		return out, s3err.GetAPIError(s3err.ErrDirectoryObjectContainsData)
 	}
-	u := &upload{request: r, id: uuid.NewString(), Key: r.key, UID: r.caller.uid, Initiated: time.Now()}
+	u := &upload{request: r, id: uuid.NewV4().String(), Key: r.key, UID: r.caller.uid, Initiated: time.Now()}
 	p := newProperties(in.ContentType, in.ContentEncoding, in.ContentLanguage, in.ContentDisposition, in.CacheControl, in.Expires, in.WebsiteRedirectLocation, in.Metadata)
 	if u.Record, err = newRecord(p, in.Tagging, in.ObjectLockMode, in.ObjectLockLegalHoldStatus); err != nil {
 		return out, err

@@ -63,7 +63,7 @@ func serveStacks(w http.ResponseWriter, _ *http.Request) {
 
 var (
 	stackArguments = regexp.MustCompile(`(?m)\([^()\n]+\)$`)
-	stackLabels    = regexp.MustCompile(`(?m)^(goroutine \d+ .*?)(?: labels:|\] )\{.*$`) // the formats of Go 1.26 and 1.27
+	stackLabels    = regexp.MustCompile(`(?m)^(goroutine \d+ .*?)\] \{.*$`)
 )
 
 // removeValues removes arguments and labels from a stack dump. An argument can be a key that is passed by value.

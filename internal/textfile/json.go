@@ -91,14 +91,14 @@ func misfitted(cause error, at func(offset int) Position) error {
 	return fmt.Errorf("line %d: %s has to be %s; it is of type %s", at(int(err.Offset)).Line, field, want, got)
 }
 
-// FieldPath returns the names that lead to a value of the wrong type. It omits the list indexes, which only Go 1.27 and later report.
+// FieldPath returns the names that lead to a value of the wrong type. It omits the list indexes.
 func FieldPath(err *json.UnmarshalTypeError) string {
 	isIndex := func(name string) bool { return strings.Trim(name, "0123456789") == "" }
 	return strings.Join(slices.DeleteFunc(strings.Split(err.Field, "."), isIndex), ".")
 }
 
-// explain returns the position and the cause of a syntax error. Go 1.26 reports the first wrong byte, and Go 1.27 the last byte of
-// its character or escape sequence.
+// explain returns the position and the cause of a syntax error. The decoder reports the last byte of the wrong character or
+// escape sequence.
 func explain(text []byte, err *json.SyntaxError) error {
 	at := int(err.Offset) - 1
 	if cutOff := strings.Contains(err.Error(), "unexpected end"); cutOff {

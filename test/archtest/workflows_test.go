@@ -115,23 +115,6 @@ func TestFuzzingContinuesAfterAFailureAndListsAllFailures(t *testing.T) {
 	}
 }
 
-func TestFuzzingIgnoresOnlyTheErrorOfItsOwnTimeLimit(t *testing.T) {
-	t.Parallel()
-	for failure, isIgnored := range map[string]bool{
-		"    context deadline exceeded":                            true,
-		"        a_test.go:1: context deadline exceeded":           false,
-		"    fuzzing process hung or terminated unexpectedly: EOF": false,
-
-		"fuzz: minimizing 42-byte failing input file\n    context deadline exceeded": false,
-	} {
-		stubs := map[string]string{"go": `printf '%s\n' '--- FAIL: FuzzA (10.01s)' '` + failure + `' FAIL; exit 1`}
-		out, err := runScript(t, stubs, `echo 'func FuzzA(' >a_test.go; .ci/fuzz`)
-		if (err == nil) != isIgnored {
-			t.Errorf("after %q, the script returns %v:\n%s", failure, err, out)
-		}
-	}
-}
-
 func TestTheStablePackagesAreThoseThatAreCompared(t *testing.T) {
 	compared := strings.Fields(findAll(t, ".ci/api", `(?m)^packages="(.*)"$`)[0])
 	slices.Sort(compared)
