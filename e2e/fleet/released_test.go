@@ -117,7 +117,7 @@ func (s *filled) snapshot(node int) (*wire.Snapshot, error) {
 
 // restore replaces the store by that of a backup, which only the first node has.
 func (s *filled) restore(backup *wire.Snapshot) {
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	s.must(err)
 	var b bytes.Buffer
 	w, err := age.Encrypt(&b, key.Recipient())

@@ -44,7 +44,7 @@ func plainBackup(t *testing.T, v, signed *iamstate.View, at iam.Time) []byte {
 
 func TestAFolderYieldsItsNewestBackupWithAMAC(t *testing.T) {
 	t.Parallel()
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	keyFile := filepath.Join(t.TempDir(), "key")
 	if err = errors.Join(err, os.WriteFile(keyFile, []byte(key.String()), 0o600)); err != nil {
 		t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 // TestFilesInEveryFormAreRead, beside those of secrets and policies.
 func TestFilesInEveryFormAreRead(t *testing.T) {
 	t.Parallel()
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateHybridIdentity()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestFilesInEveryFormAreRead(t *testing.T) {
 			if err != nil {
 				return "", err
 			}
-			return got[0].(*age.X25519Identity).String(), nil
+			return got[0].(*age.HybridIdentity).String(), nil
 		}, identity.String()},
 		{"the contexts", "{\"contexts\": {\"lab\": {\n \"endpoint\": \"http://köln:8470\"}}}\n", func(file string) (string, error) {
 			dir := filepath.Dir(file)
