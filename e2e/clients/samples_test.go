@@ -32,7 +32,9 @@ type sample struct {
 }
 
 // rejectedOperations are those of the SDK that Doorward does not authorize.
-var rejectedOperations = []string{"CreateSession", "RenameObject", "WriteGetObjectResponse"}
+var rejectedOperations = []string{
+	"CreateSession", "GetBucketDefaultStorageClass", "GetPart", "PutBucketDefaultStorageClass", "RenameObject", "WriteGetObjectResponse",
+}
 
 func readSamples(t *testing.T) (samples []sample) {
 	t.Helper()
