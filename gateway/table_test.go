@@ -69,7 +69,7 @@ print(json.dumps(found))`
 // TestTheTableHasWhatS3Has, and nothing else.
 func TestTheTableHasWhatS3Has(t *testing.T) {
 	t.Parallel()
-	text, err := exec.Command("python3", "-c", model).Output()
+	text, err := exec.Command("/usr/bin/python3", "-c", model).Output()
 	if err != nil {
 		t.Skip("needs botocore, which comes with the AWS command line: ", err)
 	}
