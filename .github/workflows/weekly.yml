@@ -50,12 +50,12 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/install all
       - if: matrix.target == 'test-tools' || matrix.target == 'test-long SUITE=servers'
-        name: Install micromamba, Maven and Node.js
+        name: Install micromamba, Maven, Java and Node.js
         run: |
-          DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends bzip2 maven openjdk-17-jdk-headless
+          DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends bzip2 maven
           curl -fsSL https://micro.mamba.pm/api/micromamba/linux-64/2.9.0 | tar -xj -C /usr/local bin/micromamba
-          micromamba create -y -q -p /opt/node --override-channels -c conda-forge nodejs=26
-          echo /opt/node/bin >>"$GITHUB_PATH"
+          micromamba create -y -q -p /opt/runtimes --override-channels -c conda-forge nodejs=26 openjdk=25
+          echo /opt/runtimes/bin >>"$GITHUB_PATH"
       - run: make ${{ matrix.target }}
 
   arm64:
