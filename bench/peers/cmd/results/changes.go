@@ -20,7 +20,7 @@ import (
 )
 
 // release is the folder into which `make latest-release` builds, and releaseName its version.
-const release, releaseName = "10b21ac0", "0.21"
+const release, releaseName = "f8a1b658", "0.22"
 
 // changeDoors are the operations of the section at one product, in the order of changeRows.
 type changeDoors struct {
