@@ -8,7 +8,7 @@ import (
 )
 
 // checkBucketOwner denies an allowed request if a bucket does not belong to the expected owner. It skips denied
-// requests, so that they do not reveal the owner.
+// requests, so that they do not reveal the owner. The sidecar has the same check, but that of release 0.22 omits it for gateways.
 func (x *exchange) checkBucketOwner() error {
 	d := &x.decision
 	if !x.isAllowed() || d.Bucket == "" || d.Action == "s3:CreateBucket" {

@@ -36,12 +36,13 @@ func TestABucketMustHaveTheExpectedOwner(t *testing.T) {
 		{"a new bucket", "AKIAALICE", "PUT", "/new", []string{s3.ExpectedOwner, other}, 200, ""},
 		{"all buckets", "AKIAALICE", "GET", "/", []string{s3.ExpectedOwner, other}, 200, ""},
 	} {
-		for _, isProxy := range []bool{false, true} {
+		for _, client := range []string{"server", "proxy", "gateway"} {
 			q, d := w.signed(cred(row.key), row.method, row.target, row.headers...), Decision{}
-			q.BodyUnseen = isProxy
+			q.BodyUnseen = client == "proxy"
+			q.Routes = client == "gateway"
 			w.auth.Authorize(t.Context(), q, &d)
 			if d.Status() != row.status || !strings.Contains(d.Message(), row.message) {
-				t.Errorf("%s, at a proxy %v: %d %s", row.name, isProxy, d.Status(), d.Message())
+				t.Errorf("%s, at a %s: %d %s", row.name, client, d.Status(), d.Message())
 			}
 		}
 	}

@@ -129,11 +129,7 @@ func (s *filled) restore(backup *wire.Snapshot) {
 	for node := range 3 {
 		s.must(errors.Join(s.StopNode(node), os.RemoveAll(filepath.Join(s.dir, fmt.Sprint("node", node)))))
 	}
-	command := []string{"backup", "restore", file, "--identity-file", keyFile}
-	out, err := s.Offline(s.t.Context(), 0, command...)
-	if err != nil && strings.Contains(out, "--allow-unauthenticated") { // release 0.21 rejects that flag
-		_, err = s.Offline(s.t.Context(), 0, append(command, "--allow-unauthenticated")...)
-	}
+	_, err = s.Offline(s.t.Context(), 0, "backup", "restore", file, "--identity-file", keyFile, "--allow-unauthenticated")
 	s.must(errors.Join(err, s.StartNode(s.t.Context(), 0)))
 }
 

@@ -107,11 +107,7 @@ func (s *site) startFollower(command string, flags ...string) *service {
 	s.run(&join, "cluster", "token", "create", "--kind", "sidecar")
 	address := s.reserveAddress()
 	args := append([]string{command, "--nodes", s.peer, "--state", s.path(command), "--http", address}, flags...)
-	environment := []string{"DOORWARD_JOIN_TOKEN=" + join.Token}
-	if s.program != doorward { // the sidecar of release 0.21 would open a socket in /run
-		environment = append(environment, "DOORWARD_VERSITYGW_SOCKET="+s.path("versitygw"))
-	}
-	return s.startService(address, environment, args...)
+	return s.startService(address, []string{"DOORWARD_JOIN_TOKEN=" + join.Token}, args...)
 }
 
 // startBackend starts an S3 server, and returns the flags of a gateway in front of it.

@@ -185,7 +185,7 @@ func TestAnUploadFinishesWithASidecarOfTheLatestRelease(t *testing.T) {
 	var join struct{ Token string }
 	s.run(&join, "cluster", "token", "create", "--kind", "sidecar")
 	sidecar, err := process.Start(t.Context(), s.path("released.log"), []string{"DOORWARD_JOIN_TOKEN=" + join.Token}, released, "sidecar",
-		"--nodes", s.peer, "--state", s.path("sidecar"), "--http", s.reserveAddress(), "--socket", s.path("socket"), "--versitygw-socket", s.path("versitygw"))
+		"--nodes", s.peer, "--state", s.path("sidecar"), "--http", s.reserveAddress(), "--socket", s.path("socket"))
 	s.must(err)
 	defer sidecar.Stop()
 	s.startSeparateGateway()

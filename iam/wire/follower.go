@@ -50,8 +50,7 @@ type Refusals struct {
 	Since    iam.Time `since:"10"` // none of the account's own that was refused later is missing; zero: not known
 }
 
-// ActionsUsed tells of at most MaxUses uses of actions: after Subscribe, and then once an hour. A
-// follower that never sends it is of a build that does not know them. Nodes keep them in this form, too.
+// ActionsUsed reports at most MaxUses uses of actions, once an hour. Nodes keep them in this form, too.
 type ActionsUsed struct {
 	Since iam.Day // the first day of what a node keeps; zero in a follower's
 	Uses  []iam.ActionUse

@@ -30,7 +30,7 @@ var exempt = map[string]string{
 var (
 	// recovers matches a recovery in Go, including the helpers of clustertest, or a command of the CLI.
 	recovers = regexp.MustCompile(`(?m)(^|[^.\w]|cluster\.)(Restore|Recover)\(|\.Recover\(\)|\.(mustRestore|restore)\(backup\)|Takeover\.(TakeOver|Rejoin|Keep)\(|` +
-		`"(cluster|snapshot|backup)", "(recover|takeover|rejoin|keep|restore)"|^exec doorward (cluster|cluster snapshot|backup) (recover|takeover|rejoin|keep|restore)\b`)
+		`"(cluster|backup)", "(recover|takeover|rejoin|keep|restore)"|^exec doorward (cluster|backup) (recover|takeover|rejoin|keep|restore)\b`)
 	runsStores        = regexp.MustCompile(`^\.\./\.\./(cluster|store|cmd|e2e|kubernetes|embed|gateway|sidecar)/`)
 	restoresOneRecord = regexp.MustCompile(`(?m)^.* restore (.*--only .*|--help)$`)
 	checksTenant      = regexp.MustCompile(`(?m)\btenant\.Check\(|\.tenantWorks\(|^tenant check$`)

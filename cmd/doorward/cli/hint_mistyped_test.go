@@ -43,23 +43,3 @@ func TestNoTypoLeadsToACommandThatDiscardsChanges(t *testing.T) {
 		}
 	}
 }
-
-func TestARemovedFlagNamesItsUpgradeStep(t *testing.T) {
-	for line, want := range map[string]string{
-		"server --root-key-file a":            "Use --encryption-key-file.",
-		"server --former-root-key-env A":      "Use --previous-encryption-key-env.",
-		"cluster wait --patience 1s":          "Use --wait-timeout.",
-		"explain --guard-rail a":              "Use --service-control-policy.",
-		"request --because a":                 "Use --reason.",
-		"request approve --because a":         "Use --comment.",
-		"bucket approvers photos --nobody":    "Use --clear.",
-		"review --ends-within 3":              "Use --expires-within.",
-		"dev --socket a":                      "versitygw no longer queries a sidecar",
-		"user list --because a":               "See `doorward user list --help`.",
-		"user list --root-key-file not-there": "See `doorward user list --help`.",
-	} {
-		if got := runWords(t, line); !strings.Contains(got, want) {
-			t.Errorf("%s: want %s, got: %s", line, want, got)
-		}
-	}
-}

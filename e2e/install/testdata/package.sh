@@ -128,18 +128,6 @@ sed s,/usr/bin,/usr/local/bin, /usr/lib/systemd/system/doorward-gateway.service 
 dpkg -i same.deb 2>&1 | grep '/etc/systemd/system/doorward-gateway.service hides .*starts /usr/local/bin/doorward gateway'
 rm /etc/systemd/system/doorward-gateway.service
 
-# An upgrade stops the socket that release 0.21 had for versitygw, whose clients would hang.
-unit=/usr/lib/systemd/system/doorward-versitygw.socket
-sed 's/sidecar.sock/versitygw.sock/; s/Name=sidecar/Name=versitygw\nService=doorward-sidecar.service/' /usr/lib/systemd/system/doorward-sidecar.socket >$unit
-systemctl stop doorward-sidecar.socket doorward-auth.socket doorward-sidecar
-systemctl enable --now doorward-versitygw.socket
-systemctl start doorward-sidecar.socket doorward-auth.socket doorward-sidecar
-rm $unit
-dpkg -i same.deb 2>&1 | grep 'put a gateway in front'
-refused systemctl is-active doorward-versitygw.socket
-test -z "$(find /etc/systemd /run/doorward -name '*versitygw*')"
-doorward status --ready --wait 60s
-
 # An upgrade refuses no S3 request, and the store answers soon after. The restore has emptied the
 # sidecar's key cache, and it fetches the root user's key only on demand, from a store that is up.
 until_ s3 ls s3://photos
