@@ -18,7 +18,7 @@ import (
 func TestABucketHasTheOwnerThatTheClientExpects(t *testing.T) {
 	t.Parallel()
 	_, librarian, library := tenant(t, "library")
-	operator, outsider := user(t, "expectant", everything), user(t, "bystander", `"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::elsewhere/*"`)
+	operator, outsider := user(t, "expectant", everything), user(t, "bystander", `"Effect":"Allow","Action":"s3:DeleteObject","Resource":"arn:aws:s3:::unrecorded/own"`)
 	const first, other = "000000000000", "999999999999"
 	s := &shelf{buckets: map[string]bool{"unrecorded": true}}
 	behind := &server{answer: s.answer}
@@ -61,6 +61,8 @@ func TestABucketHasTheOwnerThatTheClientExpects(t *testing.T) {
 		{"the same, and another account", outsider, "GET", "/books/b?acl", "", []string{s3.ExpectedOwner, other}, 403, "is not authorized"},
 		{"deletions in it", outsider, "POST", "/books?delete", deletion, []string{s3.ExpectedOwner, string(library)}, 200, "is not authorized"},
 		{"the same, and another account", outsider, "POST", "/books?delete", deletion, []string{s3.ExpectedOwner, other}, 200, "is not authorized"},
+		{"deletions of which one is allowed", outsider, "POST", "/unrecorded?delete", `<Delete><Object><Key>a</Key></Object><Object><Key>own</Key></Object></Delete>`,
+			[]string{s3.ExpectedOwner, other}, 403, "does not belong"},
 		{"all buckets", operator, "GET", "/", "", []string{s3.ExpectedOwner, other}, 200, "unrecorded"},
 	} {
 		for way, front := range fronts {
