@@ -324,7 +324,7 @@ func embedded(t *testing.T, w *matrix.World) *sidecar.Authorizer {
 		t.Fatal(err)
 	}
 	changes := feed.New(feed.Config{
-		Node: "node", View: w.Store.View, TokenKeys: w.Store.TokenKeys, OpenSecret: func(_ iam.AccessKeyID, s iam.Sealed) ([]byte, error) { return s, nil },
+		Node: "node", View: w.Store.View, TokenKeys: w.Store.TokenKeys, OpenSecret: func(_ iam.AccessKeyID, s iam.Sealed) ([]byte, error) { return slices.Clone(s), nil },
 		Confirm: func(context.Context) (iam.Index, error) { return w.Store.View().Index(), nil },
 	})
 	changes.Reset(w.Store.View())
