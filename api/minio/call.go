@@ -1,13 +1,14 @@
 package minio
 
 import (
-	"encoding/json"
+	"encoding/json/jsontext"
 	"net/url"
 	"strings"
 	"time"
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/textfile"
 )
 
 // Doorward calls Doorward's own APIs as the principal that signed the request. Each call is dry-run on
@@ -138,7 +139,7 @@ var Calls = []Call{
 
 // decode parses the JSON body. Unknown fields are ignored, as clients expect.
 func (r *Request) decode(into any) error {
-	if err := json.Unmarshal(r.Body, into); err != nil {
+	if err := textfile.Unmarshal(r.Body, into, jsontext.AllowDuplicateNames(true)); err != nil {
 		return iam.Errorf(badJSON, "The body is not the expected JSON object: %w.", err)
 	}
 	return nil

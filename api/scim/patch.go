@@ -1,11 +1,13 @@
 package scim
 
 import (
-	"encoding/json"
+	"encoding/json/jsontext"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/doorward/doorward/internal/textfile"
 )
 
 // Operation is one change of a PATCH.
@@ -21,9 +23,9 @@ const maxOperations = 10_000
 // ParsePatch reads the body of a PATCH.
 func ParsePatch(body []byte) ([]Operation, error) {
 	var message struct {
-		Operations []Operation `json:"Operations"` // encoding/json ignores case
+		Operations []Operation `json:"Operations"` // in any letter case
 	}
-	if err := json.Unmarshal(body, &message); err != nil {
+	if err := textfile.Unmarshal(body, &message, jsontext.AllowDuplicateNames(true)); err != nil {
 		return nil, &Error{400, "invalidSyntax", "The body is not a valid PATCH request: " + err.Error() + "."}
 	}
 	if n := len(message.Operations); n == 0 || n > maxOperations {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -34,6 +35,8 @@ func TestANameThatIsThereTwiceIsRefused(t *testing.T) {
 		`{"users": [{"tags": {"a": "1", "b": "", "a": ""}}]}`: `"a" appears twice`,
 		`{"left": {"bare": [1, {"x": 1, "x": 2}]}}`:           `"x" appears twice`,
 		`{"left": {"policy": {"Effect": 1, "Effect": 2}}}`:    `"Effect" appears twice`,
+		`{"//": 1, "//": 2, "source": "a", "SOURCE": "b"}`:    `column 35: "SOURCE" appears twice, first at line 1, column 20`,
+		`{"left": {"tags": {"a\"": "", "a\"": ""}}}`:          `column 31: "a\"" appears twice, first at line 1, column 20`,
 		`{"source": "a", "Source": "b"}`:                      `"Source" appears twice`,
 	} {
 		if err := JSON([]byte(text), new(people)); err == nil || !strings.Contains(err.Error(), want) {
@@ -55,6 +58,15 @@ func TestANameThatIsThereTwiceIsRefused(t *testing.T) {
 	}
 }
 
+func TestAFileWithRepeatedUnknownNamesIsReadWhole(t *testing.T) {
+	var got people
+	err := JSON([]byte(`{"USERS": [{"name": "ann", "//": 1, "//": 2, "tags": {"a": "", "A": ""}}, {"Name": "bob"}], "source": "\ud800"}`), &got)
+	want := people{Users: []person{{Name: "ann", Tags: map[string]string{"a": "", "A": ""}}, {Name: "bob"}}, inner: inner{"\ufffd"}}
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v: %v", got, err)
+	}
+}
+
 // TestRandomNamesAreFoundTwiceIfTheyAre compares the scanner with the names that were written.
 func TestRandomNamesAreFoundTwiceIfTheyAre(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
@@ -72,18 +84,18 @@ func TestRandomNamesAreFoundTwiceIfTheyAre(t *testing.T) {
 			seen[name] = true
 		}
 		text.WriteString("}")
-		if err := CheckNames(text.Bytes(), new(any)); (err != nil) != double {
+		if err := JSON(text.Bytes(), new(any)); (err != nil) != double {
 			r.Fatalf("%s: %v", &text, err)
 		}
 	})
 }
 
-func FuzzCheckNames(f *testing.F) {
+func FuzzJSON(f *testing.F) {
 	f.Add([]byte(`{"users": [{"name": "a\""}], "left": null, "x": -1e5}`))
 	f.Add([]byte(`[[],{},"\\",{"a":1,"a":2}]`))
 	f.Add([]byte(`[}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		err := CheckNames(text, new(people)) // ends, whatever the text is
+		err := JSON(text, new(people)) // ends, whatever the text is
 		if wrong, ok := errors.AsType[*SyntaxError](err); ok && (wrong.Line > bytes.Count(text, []byte("\n"))+1 || wrong.Column > len(text)) {
 			t.Errorf("%q: %v is not in it", text, wrong)
 		}

@@ -13,7 +13,6 @@ import (
 
 // readErrorText lists the files that search the text of an error, each with its source. Doorward's own errors have an iam.Reason.
 var readErrorText = map[string]string{
-	"api/call/request.go":            "encoding/json",
 	"api/idp/provider.go":            "net and crypto/tls, to quote them",
 	"api/notify/post.go":             "net/http",
 	"cluster/gossip.go":              "the previous error, to log it only once",
@@ -24,7 +23,6 @@ var readErrorText = map[string]string{
 	"gateway/response.go":            "net/http",
 	"gateway/backend_keyrejected.go": "S3 servers",
 	"iam/released/reason.go":         "released builds of Doorward",
-	"internal/textfile/json.go":      "encoding/json",
 	"raft/logfiles.go":               "raft-boltdb",
 	"raft/stablestore.go":            "raft-boltdb",
 }

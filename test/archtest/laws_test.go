@@ -19,7 +19,7 @@ const module = "github.com/doorward/doorward"
 // line's subtree (see sameRoom), and of lines below. Rooms on one line are
 // neighbours: they never import one another.
 var floors = [][]string{
-	{"internal/platform", "internal/printable", "internal/version"},
+	{"internal/jsonfault", "internal/platform", "internal/printable", "internal/version"},
 	{"iam", "internal/cache", "internal/clockguard", "internal/debugsocket", "internal/dnscache", "internal/durable", "internal/filelock", "internal/forwarded", "internal/freeport", "internal/glob", "internal/health", "internal/race", "internal/testtransport", "internal/textfile", "internal/tier", "internal/turn", "internal/wait"},
 	{"internal/seal", "internal/token", "internal/lockout", "internal/logwriter", "internal/manual", "internal/clientlines", "internal/linkpath", "internal/releases", "internal/service", "authz/form", "authz/head"},
 	{"iam/state", "iam/wire", "authz/policy", "authz/sigv4", "authz/s3", "sidecar/protocol"},
