@@ -38,3 +38,22 @@ func TestSessionPoliciesAreStoredWithEscapes(t *testing.T) {
 		}
 	}
 }
+
+func TestSessionPoliciesAreStoredWithoutPadding(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	nobody := w.user("nobody")
+	withSpaces := func(n int) string {
+		return strings.Replace(allow("s3:GetObject", "arn:aws:s3:::lake/KEY"), "KEY", `\" \\`+strings.Repeat(" ", n-1), 1)
+	}
+	want := withSpaces(form.MaxSessionPolicy)
+	padded := strings.ReplaceAll(want, ",", ",\r\n\t"+strings.Repeat(" ", 10_000))
+	key := sessionOf(w.must(nobody, "AssumeRole", "Policy", padded)).id
+	session, _ := w.store.View().Session(iam.AccessKeyID(key))
+	if session.Policies[0] != want {
+		t.Errorf("the stored policy has %d bytes, want %d", len(session.Policies[0]), len(want))
+	}
+	for _, text := range []string{withSpaces(form.MaxSessionPolicy + 1), "not JSON" + withSpaces(450_000)} {
+		w.want(w.call(nobody, "AssumeRole", "Policy", text), 400, "ValidationError")
+	}
+}
