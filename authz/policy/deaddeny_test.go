@@ -21,6 +21,9 @@ func TestFindDeadDenies(t *testing.T) {
 		`"Action":["s3:DeleteObject","s3:DeleteBucket"],` + objects: 1,
 		`"Action":"s3:DeleteObjects",` + objects:                    1,
 		`"NotAction":"s3:DeleteObjects",` + objects:                 0,
+		`"Action":"s3:ListAllMyBuckets",` + objects:                 1,
+		`"Action":"s3api:GetObject",` + objects:                     1,
+		`"Action":"s3:GetObjectVersionAnnotation",` + objects:       1,
 
 		deletion + objects + `,"Condition":{"Bool":{"aws:SecureTransport":"false"}}`:                                     0,
 		deletion + objects + `,"Condition":{"Bool":{"aws:SecureTransprot":"false"}}`:                                     1,

@@ -49,6 +49,29 @@ func TestUsualGuardrailsAreAccepted(t *testing.T) {
 		"another service":  `"Action":"ec2:RunInstances","Resource":"*","Condition":{"StringEquals":{"aws:SourceVpc":"vpc-1","aws:RequestTag/a":"b*\u00a0"}}`,
 		"its resource":     `"Action":["s3:GetObject","ec2:*"],"Resource":["@b/*","arn:aws:ec2:${ec2:Region}:*:instance/*"]`,
 		"an odd file name": `"Action":"s3:GetObject","Resource":["@b/a\u200e.txt","@b/\u041e\u0442/*","@b/x ","@b/<a>:b","@b*:00"]`,
+
+		"a hidden bucket":        `"Action":"s3:ListAllMyBuckets","Resource":["@b","@b/*"]`,
+		"by a pattern":           `"Action":["s3:listall*","s3:GetObject"],"Resource":["@b","@b/*"]`,
+		"an account's settings":  `"Action":["s3:PutBucketPublicAccessBlock","s3:PutAccountPublicAccessBlock"],"Resource":"@b"`,
+		"AWS's own replication":  `"Action":["s3:PutBucketPolicy","s3:ObjectOwnerOverrideToBucketOwner"],"Resource":"@b"`,
+		"an account's name":      `"Action":["iam:CreateUser","iam:UpdateAccountName","iam:*CloudFrontPublicKey"],"Resource":"*"`,
+		"keys of instances":      `"Action":"*","Resource":"*","Condition":{"Null":{"ec2:SourceInstanceARN":"false"},"NotIpAddress":{"aws:SourceIp":"192.0.2.0/24"}}`,
+		"keys of functions":      `"NotAction":"sqs:*","Resource":"*","Condition":{"ArnLike":{"lambda:SourceFunctionArn":"arn:aws:lambda:*:*:function:x"}}`,
+		"shared resources":       `"Action":"*","Resource":"*","Condition":{"Bool":{"ram:RequestedAllowsExternalPrincipals":"true"}}`,
+		"passing a role":         `"Action":"iam:PassRole","Resource":"*","Condition":{"StringEquals":{"iam:PassedToService":"ec2.amazonaws.com"}}`,
+		"service credentials":    `"Action":"iam:*","Resource":"*","Condition":{"NumericGreaterThan":{"iam:ServiceSpecificCredentialAgeDays":"7"}}`,
+		"outbound tokens":        `"Action":"sts:*","Resource":"*","Condition":{"ForAnyValue:StringNotEquals":{"sts:IdentityTokenAudience":"a"}}`,
+		"the root user":          all + `"Condition":{"ArnLike":{"aws:PrincipalArn":"arn:aws:iam::*:root"}}`,
+		"a role by its name":     all + `"Condition":{"StringLike":{"aws:PrincipalArn":["*/ci","${aws:PrincipalTag/arn}"]}}`,
+		"all but a role":         all + `"Condition":{"ArnNotLike":{"aws:PrincipalArn":"arn:aws:sts::*:assumed-role/admin/*"}}`,
+		"a federated user":       all + `"Condition":{"ArnLike":{"aws:PrincipalArn":"arn:aws:sts::*:federated-user/ann"}}`,
+		"types of callers":       all + `"Condition":{"StringEquals":{"aws:PrincipalType":["Account","Anonymous","AssumedRole","FederatedUser","User"]}}`,
+		"in any case":            all + `"Condition":{"StringEqualsIgnoreCase":{"aws:PrincipalType":"user"},"StringLike":{"s3:authType":["*QUERY*","POST"]}}`,
+		"MinIO's anonymous type": all + `"Condition":{"StringEquals":{"s3:authType":"Anonymous"}}`,
+		"unsigned requests":      all + `"Condition":{"Null":{"s3:authType":"true","aws:PrincipalArn":"true"}}`,
+		"no spaces around a tag": uploads + `"Condition":{"StringLike":{"s3:RequestObjectTag/team":["* "," *"]}}`,
+		"a bucket's log":         `"Action":["doorward:SearchAccessLog","doorward:ListUsage"],"Resource":"arn:aws:doorward:::bucket/b"`,
+		"all of a bucket":        `"Action":["s3:*","doorward:*"],"Resource":["@b","@b/*"]`,
 	} {
 		if got := findIn(t, policy.Identity, `"Effect":"Deny",`+elements); got != nil {
 			t.Errorf("%s: %v", name, got)
@@ -64,6 +87,11 @@ func TestUsualGuardrailsAreAccepted(t *testing.T) {
 func TestADeadEntryNeedsItsCorrection(t *testing.T) {
 	const inActions, inResources = `"Action":[%s],"Resource":"@b/*"`, `"Action":"s3:GetObject","Resource":["@c/*",%s]`
 	const inValues = `"Action":"s3:GetObject","Resource":"*","Condition":{"StringEquals":{"aws:PrincipalTag/team":[%s]}}`
+	const inAny, inReports = `"Action":[%s],"Resource":"*"`, `"Action":"doorward:SearchAccessLog","Resource":[%s]`
+	inKey := func(key string) string {
+		return `"Action":"s3:GetObject","Resource":"*","Condition":{"StringLike":{"` + key + `":[%s]}}`
+	}
+	const role, session = `"arn:aws:iam::000000000000:role/`, `"arn:aws:sts::000000000000:assumed-role/`
 	for _, row := range []struct{ elements, dead, other, correction string }{
 		{inActions, `"s3:DeleteObjects"`, `"s3:PutObject"`, `"s3:DeleteObject"`},
 		{inActions, `"s3:HeadObject"`, `"s3:PutObject"`, `"s3:Get*"`},
@@ -79,6 +107,25 @@ func TestADeadEntryNeedsItsCorrection(t *testing.T) {
 		{inActions + `,"Condition":{"StringEquals":{"s3:VersionId":"1"}}`, `"s3:GetObject"`, `"s3:PutObject"`, `"s3:GetObjectVersion"`},
 		{inValues, `"Night\u00a0Shift"`, `"Days"`, `"Night Shift"`},
 		{inValues, `"Nights\u200b\u00a0"`, `"Days"`, `"Nights"`},
+		{inValues, `" Nights "`, `"Days"`, `"Nights"`},
+		{strings.Replace(inKey("iam:ResourceTag/team"), "s3:GetObject", "iam:*", 1), `"a "`, `"b"`, `"a"`},
+		{inAny, `"s3:DeletePublicAccessBlock"`, `"s3:GetBucketPublicAccessBlock"`, `"s3:PutBucketPublicAccessBlock"`},
+		{inAny, `"s3:DeleteBucketPublicAccessBlock"`, `"s3:GetBucketPublicAccessBlock"`, `"s3:PutBucketPublicAccessBlock"`},
+		{inAny, `"s3:DeleteBucketReplication"`, `"s3:DeleteBucket"`, `"s3:PutReplicationConfiguration"`},
+		{inAny, `"s3:DeleteObjects"`, `"iam:*"`, `"*"`},
+		{inActions, `"s3api:GetObject"`, `"s3:PutObject"`, `"s3:GetObject"`},
+		{inActions, `"s3api:HeadObject"`, `"s3:PutObject"`, `"s3:GetObject"`},
+		{inAny, `"s3api:Get*"`, `"s3:GetObject"`, `"s3:*"`},
+		{inKey("aws:PrincipalArn"), session + `ci/*"`, role + `cd"`, role + `jobs/ci"`},
+		{inKey("aws:PrincipalArn"), session + `ci/job"`, session + `cd/ci"`, role + `*"`},
+		{inKey("aws:PrincipalArn"), `"ci"`, role + `cd"`, role + `ci"`},
+		{inKey("aws:PrincipalType"), `"Role"`, `"User"`, `"AssumedRole"`},
+		{inKey("aws:PrincipalType"), `"user"`, `"FederatedUser"`, `"User"`},
+		{inKey("aws:PrincipalType"), `"IAMUser"`, `"Account"`, `"User"`},
+		{inKey("aws:PrincipalType"), `"Root"`, `"User"`, `"*"`},
+		{inKey("s3:authType"), `"header"`, `"POST"`, `"REST-*"`},
+		{inReports, `"@b"`, `"@b/*"`, `"arn:aws:doorward:::bucket/b"`},
+		{inReports, `"@b"`, `"@*"`, `"*"`},
 	} {
 		for beside, isRejected := range map[string]bool{row.other: true, row.correction: false} {
 			elements := fmt.Sprintf(row.elements, row.dead+","+beside)
@@ -108,6 +155,16 @@ func TestConditionsThatCannotMatchAreFound(t *testing.T) {
 		{`"StringEquals":{"s3:prefix":"Annual\u00a0report/"}`, false, false},
 		{`"StringNotEquals":{"s3:delimiter":"\u00a0"}`, false, false},
 		{`"StringNotEquals":{"s3:x-amz-copy-source":"b/a\u00a0b"}`, false, false},
+		{`"StringEquals":{"jwt:groups":"guests"}`, true, false},
+		{`"StringEquals":{"ldap:user":"ann"}`, true, false},
+		{`"StringEquals":{"keycloak:groups":"guests"}`, true, false},
+		{`"NumericLessThan":{"aws:TlsVersion":"1.2"}`, true, false},
+		{`"StringEquals":{"iam:PassedToService":"s3.amazonaws.com"}`, true, false},
+		{`"StringEquals":{"aws:PrincipalType":"user"}`, true, false},
+		{`"StringEquals":{"aws:PrincipalType":"Use?"}`, true, false},
+		{`"StringNotEquals":{"aws:PrincipalType":"Role"}`, false, false},
+		{`"ArnEquals":{"aws:PrincipalArn":"ann"}`, true, false},
+		{`"StringEquals":{"s3:prefix":"a "}`, false, false},
 	} {
 		for effect, want := range map[string]bool{"Deny": row.inDeny, "Allow": row.inAllow} {
 			got := findIn(t, policy.Resource, `"Effect":"`+effect+`","Principal":"*","Action":"s3:*","Resource":"*","Condition":{`+row.condition+`}`)
@@ -138,6 +195,52 @@ func TestTrustInEveryRepositoryIsFound(t *testing.T) {
 			row.effect, row.issuer, row.action, row.claim, row.value))
 		if len(got) > 0 != row.want || row.want && !strings.Contains(policy.DescribeIneffective(got[0]), "every repository") {
 			t.Errorf("%+v: %v", row, got)
+		}
+	}
+}
+
+// trustWith returns a statement about the users of an issuer.
+func trustWith(effect, issuer, operator, claim, value string) string {
+	return fmt.Sprintf(`"Effect":%q,"Principal":{"Federated":"arn:aws:iam::000000000000:oidc-provider/%s"},"Action":"sts:AssumeRoleWithWebIdentity",`+
+		`"Condition":{%q:{"%[2]s:%[4]s":%[5]q}}`, effect, issuer, operator, claim, value)
+}
+
+func TestOnlyTheSubjectIsInEveryToken(t *testing.T) {
+	for _, row := range []struct {
+		operator, claim, value string
+		isRejected             bool
+	}{
+		{"ForAllValues:StringLike", "sub", "repo:acme/site:*", false},
+		{"StringLikeIfExists", "sub", "repo:acme/site:*", false},
+		{"ForAllValues:StringLike", "sub", "repo:*", true},
+		{"ForAnyValue:StringNotLike", "sub", "repo:acme/site:*", true},
+		{"ForAllValues:StringEquals", "repository", "acme/site", true},
+	} {
+		got := findIn(t, policy.Trust, trustWith("Allow", "token.actions.githubusercontent.com", row.operator, row.claim, row.value))
+		if len(got) > 0 != row.isRejected {
+			t.Errorf("%+v: %v", row, got)
+		}
+	}
+}
+
+func TestANestedClaimCannotRestrictAnAllow(t *testing.T) {
+	for _, row := range []struct{ effect, operator, claim, rejection string }{
+		{"Allow", "ForAllValues:StringNotEquals", "realm_access.roles", "admit every user"},
+		{"Allow", "ForAllValues:StringEquals", "realm_access.roles", "admit every user"},
+		{"Allow", "StringEqualsIfExists", "resource_access.console.roles", "admit every user"},
+		{"Allow", "StringNotEquals", "realm_access.roles", "admit every user"},
+		{"Allow", "ForAnyValue:StringEquals", "realm_access.roles", ""},
+		{"Allow", "ForAllValues:StringNotEquals", "roles", ""},
+		{"Deny", "ForAllValues:StringNotEquals", "realm_access.roles", ""},
+		{"Deny", "ForAnyValue:StringEquals", "realm_access.roles", "A Deny cannot match"},
+	} {
+		statement := trustWith(row.effect, "login.example.com/realms/a", row.operator, row.claim, "guest")
+		got := findIn(t, policy.Trust, statement)
+		if len(got) > 0 != (row.rejection != "") || len(got) > 0 && !strings.Contains(policy.DescribeIneffective(got[0]), row.rejection) {
+			t.Errorf("%+v: %v", row, got)
+		}
+		if got := findIn(t, policy.Trust, statement, wrap(statement)); len(got) > 0 {
+			t.Errorf("%+v is rejected although it is stored: %v", row, got)
 		}
 	}
 }

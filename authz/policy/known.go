@@ -17,6 +17,7 @@ var knownActions = map[string][]string{
 	"iam":      strings.Fields(iamActions),
 	"sts":      strings.Fields(stsActions),
 	"doorward": doorwardActions(),
+	"s3api":    {}, // the AWS CLI's name for S3, which has no actions
 }
 
 // foldedKnown is knownActions in lower case.
@@ -66,47 +67,65 @@ UntagMFADevice UntagOpenIDConnectProvider UntagPolicy UntagRole UntagSAMLProvide
 UpdateAccessKey UpdateAccountPasswordPolicy UpdateAssumeRolePolicy UpdateDelegationRequest UpdateGroup
 UpdateLoginProfile UpdateOpenIDConnectProviderThumbprint UpdateRole UpdateRoleDescription UpdateSAMLProvider
 UpdateSSHPublicKey UpdateServerCertificate UpdateServiceSpecificCredential UpdateSigningCertificate UpdateUser
-UploadSSHPublicKey UploadServerCertificate UploadSigningCertificate`
+UploadSSHPublicKey UploadServerCertificate UploadSigningCertificate
+DeleteCloudFrontPublicKey GetAccountEmailAddress GetAccountName GetCloudFrontPublicKey GetRoleTemplateVersion
+ListCloudFrontPublicKeys ListSTSRegionalEndpointsStatus SetSTSRegionalEndpointStatus UpdateAccountEmailAddress
+UpdateAccountName UpdateCloudFrontPublicKey UploadCloudFrontPublicKey`
 
 const stsActions = `
 AssumeRole AssumeRoleWithSAML AssumeRoleWithWebIdentity AssumeRoot DecodeAuthorizationMessage GetAccessKeyInfo
 GetCallerIdentity GetDelegatedAccessToken GetFederationToken GetServiceBearerToken GetSessionToken GetWebIdentityToken
-SetContext SetSourceIdentity TagSession`
+SetContext SetSourceIdentity TagGetWebIdentityToken TagSession`
 
-// s3Operations are operations of S3 that people take for actions, with the
-// action that each needs (service authorization reference).
-var s3Operations = map[string]string{
-	"headobject":              "GetObject",
-	"headbucket":              "ListBucket",
-	"listobjects":             "ListBucket",
-	"listobjectsv2":           "ListBucket",
-	"listobjectversions":      "ListBucketVersions",
-	"listbuckets":             "ListAllMyBuckets",
-	"listmultipartuploads":    "ListBucketMultipartUploads",
-	"listparts":               "ListMultipartUploadParts",
-	"copyobject":              "PutObject",
-	"createmultipartupload":   "PutObject",
-	"uploadpart":              "PutObject",
-	"uploadpartcopy":          "PutObject",
-	"completemultipartupload": "PutObject",
-	"deleteobjects":           "DeleteObject",
-	"deletebuckettagging":     "PutBucketTagging",
-	"deletebucketcors":        "PutBucketCORS",
-	"deletebucketlifecycle":   "PutLifecycleConfiguration",
-	"deletebucketencryption":  "PutEncryptionConfiguration",
-	"getbucketencryption":     "GetEncryptionConfiguration",
-	"putbucketencryption":     "PutEncryptionConfiguration",
-	"getbucketlifecycle":      "GetLifecycleConfiguration",
-	"putbucketlifecycle":      "PutLifecycleConfiguration",
-	"getbucketreplication":    "GetReplicationConfiguration",
-	"putbucketreplication":    "PutReplicationConfiguration",
-	"getpublicaccessblock":    "GetBucketPublicAccessBlock",
-	"putpublicaccessblock":    "PutBucketPublicAccessBlock",
+// s3Operations has, for each action, the operations of S3 that need it under another name. A test compares it with the table of
+// operations in authz/s3.
+var s3Operations = map[string][]string{
+	"CreateBucketMetadataTableConfiguration": {"CreateBucketMetadataConfiguration"},
+	"DeleteBucketMetadataTableConfiguration": {"DeleteBucketMetadataConfiguration"},
+	"DeleteObject":                           {"DeleteObjects"},
+	"GetAccelerateConfiguration":             {"GetBucketAccelerateConfiguration"},
+	"GetAnalyticsConfiguration":              {"GetBucketAnalyticsConfiguration", "ListBucketAnalyticsConfigurations"},
+	"GetBucketMetadataTableConfiguration":    {"GetBucketMetadataConfiguration"},
+	"GetBucketNotification":                  {"GetBucketNotificationConfiguration"},
+	"GetBucketObjectLockConfiguration":       {"GetObjectLockConfiguration"},
+	"GetBucketPublicAccessBlock":             {"GetPublicAccessBlock"},
+	"GetEncryptionConfiguration":             {"GetBucketEncryption"},
+	"GetIntelligentTieringConfiguration":     {"GetBucketIntelligentTieringConfiguration", "ListBucketIntelligentTieringConfigurations"},
+	"GetInventoryConfiguration":              {"GetBucketInventoryConfiguration", "ListBucketInventoryConfigurations"},
+	"GetLifecycleConfiguration":              {"GetBucketLifecycleConfiguration", "GetBucketLifecycle"},
+	"GetMetricsConfiguration":                {"GetBucketMetricsConfiguration", "ListBucketMetricsConfigurations"},
+	"GetObject":                              {"HeadObject", "SelectObjectContent"},
+	"GetReplicationConfiguration":            {"GetBucketReplication"},
+	"ListAllMyBuckets":                       {"ListBuckets"},
+	"ListBucket":                             {"HeadBucket", "ListObjectsV2", "ListObjects"},
+	"ListBucketMultipartUploads":             {"ListMultipartUploads"},
+	"ListBucketVersions":                     {"ListObjectVersions"},
+	"ListMultipartUploadParts":               {"ListParts"},
+	"PutAccelerateConfiguration":             {"PutBucketAccelerateConfiguration"},
+	"PutAnalyticsConfiguration":              {"PutBucketAnalyticsConfiguration", "DeleteBucketAnalyticsConfiguration"},
+	"PutBucketCORS":                          {"DeleteBucketCors"},
+	"PutBucketNotification":                  {"PutBucketNotificationConfiguration"},
+	"PutBucketObjectLockConfiguration":       {"PutObjectLockConfiguration"},
+	"PutBucketOwnershipControls":             {"DeleteBucketOwnershipControls"},
+	"PutBucketPublicAccessBlock":             {"PutPublicAccessBlock", "DeletePublicAccessBlock"},
+	"PutBucketTagging":                       {"DeleteBucketTagging"},
+	"PutEncryptionConfiguration":             {"PutBucketEncryption", "DeleteBucketEncryption"},
+	"PutIntelligentTieringConfiguration":     {"PutBucketIntelligentTieringConfiguration", "DeleteBucketIntelligentTieringConfiguration"},
+	"PutInventoryConfiguration":              {"PutBucketInventoryConfiguration", "DeleteBucketInventoryConfiguration"},
+	"PutLifecycleConfiguration":              {"PutBucketLifecycleConfiguration", "DeleteBucketLifecycle", "PutBucketLifecycle"},
+	"PutMetricsConfiguration":                {"PutBucketMetricsConfiguration", "DeleteBucketMetricsConfiguration"},
+	"PutObject":                              {"PostObject", "CopyObject", "CreateMultipartUpload", "UploadPartCopy", "UploadPart", "CompleteMultipartUpload"},
+	"PutReplicationConfiguration":            {"PutBucketReplication", "DeleteBucketReplication"},
+}
 
-	"getbucketlifecycleconfiguration": "GetLifecycleConfiguration",
-	"putbucketlifecycleconfiguration": "PutLifecycleConfiguration",
-	"getobjectlockconfiguration":      "GetBucketObjectLockConfiguration",
-	"putobjectlockconfiguration":      "PutBucketObjectLockConfiguration",
+// findOperationAction returns the action that an operation of S3 needs, or "".
+func findOperationAction(operation string) string {
+	for action, names := range s3Operations {
+		if slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, operation) }) {
+			return "s3:" + action
+		}
+	}
+	return ""
 }
 
 // Actions lists every action that Doorward decides on, as policies write it.

@@ -53,7 +53,9 @@ func (l *linter) findOddCharacters() {
 		l.checkText(element("Action", l.st.Actions.Not), t, len(t.Value))
 	}
 	for _, t := range l.st.Resources.List {
-		l.checkText(element("Resource", l.st.Resources.Not), t, len(withoutObjectKey(t.Value)))
+		if l.checkText(element("Resource", l.st.Resources.Not), t, len(withoutObjectKey(t.Value))) {
+			l.markDead(l.isDeadSpelling(t.Value))
+		}
 	}
 	for _, c := range l.st.Conditions {
 		for _, t := range c.Values {
@@ -80,27 +82,29 @@ func isARNValue(text string) bool { return strings.HasPrefix(strings.TrimSpace(t
 var literalEscape = regexp.MustCompile(`\\u[0-9a-fA-F]{4}`)
 
 // checkText checks one value. Its first name bytes are a name, in which every odd character is reported.
-func (l *linter) checkText(element string, t Text, name int) {
+func (l *linter) checkText(element string, t Text, name int) (hasWarned bool) {
 	if escape := literalEscape.FindString(t.Value); escape != "" {
 		l.warn("character", element, t.Pos, "write the character itself, or in YAML put the value in double quotation marks",
 			"%+q has the literal text %s, %s", t.Value, escape, l.describeRareMatch())
-		return
+		return true
 	}
+	hasASCIIName, keyStart := isASCIIName(element, t.Value), len(withoutObjectKey(t.Value))
 	for i, c := range t.Value {
-		isASCII := isASCIIName(element, t.Value) && i < len(withoutObjectKey(t.Value))
+		isASCII := hasASCIIName && i < keyStart
 		if what, right := describeOddInName(c, isASCII); what != "" && (i < name || isInvisible(c)) {
 			l.warn("character", element, t.Pos, right, "%+q has %s, %s", t.Value, what, l.describeRareMatch())
-			return
+			return true
 		}
 	}
 	if name == 0 || strings.TrimSpace(t.Value) == t.Value {
-		return
+		return false
 	}
 	where := "ends"
 	if strings.TrimRightFunc(t.Value, unicode.IsSpace) == t.Value {
 		where = "begins"
 	}
 	l.warn("character", element, t.Pos, "remove it", "%+q %s with a space, %s", t.Value, where, l.describeRareMatch())
+	return true
 }
 
 // describeRareMatch returns the end of a warning about a character that requests must contain for the statement to apply.

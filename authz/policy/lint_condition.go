@@ -10,27 +10,32 @@ func (l *linter) condition(c *Condition) {
 	path := "Condition." + c.Operator.String()
 	key, inTable := KeyOf(c.Key.Value)
 	_, _, isTag := TagOf(c.Key.Value)
+	warnOfKey := func(check, right, wrong string) {
+		l.warn(check, path, c.Key.Pos, right, wrong+"%s", c.Key.Value, l.withoutKey(c))
+		l.markDead(l.isDeadKey(c))
+	}
 	switch {
 	case hasPlaceholder(c.Key.Value):
-		l.warn("unknown-key", path, c.Key.Pos, "replace the placeholder with its value, such as the name of a tag", "no request carries the key %q, which contains a placeholder%s", c.Key.Value, l.withoutKey(c))
+		warnOfKey("unknown-key", "replace the placeholder with its value, such as the name of a tag", "no request carries the key %q, which contains a placeholder")
 	case IsNestedClaim(c.Key.Value):
-		l.warn("unknown-key", path, c.Key.Pos, "map the roles to a top-level claim at the provider", "nested claims are ignored: no request carries the key %q%s", c.Key.Value, l.withoutKey(c))
-	case l.st.NeedsBucketTags(c):
-		l.warn("unknown-key", path, c.Key.Pos, "list the buckets by name in Resource", "bucket tags are not evaluated here: for S3, no request carries the key %q%s", c.Key.Value, l.withoutKey(c))
+		warnOfKey("unknown-key", mapNestedClaim, ignoresNestedClaim)
+	case l.actions.needsBucketTags(c):
+		warnOfKey("unknown-key", "list the buckets by name in Resource", "bucket tags are not evaluated here: for S3, no request carries the key %q")
 	case inTable && OnlyInAWS(c.Key.Value):
-		l.warn("unknown-key", path, c.Key.Pos, "use a key that requests carry here, such as aws:SourceIp or aws:PrincipalAccount", "requests carry the key %q only in AWS%s", c.Key.Value, l.withoutKey(c))
-	case isIdentityKey(c.Key.Value) && l.carried(c.Key.Value) && l.st.coversOnlyS3():
-		l.warn("key-of-action", path, c.Key.Pos, "use a key of S3 requests or of the caller, such as aws:PrincipalTag/NAME", "only IAM and STS calls carry the key %q%s", c.Key.Value, l.withoutKey(c))
+		warnOfKey("unknown-key", "use a key that requests carry here, such as aws:SourceIp or aws:PrincipalAccount", "requests carry the key %q only in AWS")
+	case isIdentityKey(c.Key.Value) && l.carried(c.Key.Value) && l.actions.isOnlyS3:
+		warnOfKey("key-of-action", "use a key of S3 requests or of the caller, such as aws:PrincipalTag/NAME", "only IAM and STS calls carry the key %q")
 	case inTable:
 		l.keyType(c, path, key.Info())
 		l.severalValues(c, path, key.Info())
 	case !l.carried(c.Key.Value):
-		l.warn("unknown-key", path, c.Key.Pos, "use a key from the service authorization reference", "no request carries the key %q%s", c.Key.Value, l.withoutKey(c))
+		warnOfKey("unknown-key", "use a key from the service authorization reference", "no request carries the key %q")
 	}
 	if (inTable || isTag) && !OnlyInAWS(c.Key.Value) {
 		l.keyOfAction(c, path)
 	}
 	l.literalWildcards(c, path)
+	l.findImpossibleValues(c, path)
 	isDate := inTable && key.Info().Type == DateFamily
 	if family := c.Operator.Comparison.Family(); family == DateFamily && (isDate || !inTable) || family == NumericFamily && isDate {
 		l.secondsForDates(c, path)
@@ -39,6 +44,11 @@ func (l *linter) condition(c *Condition) {
 		l.warn("mfa", path, c.Pos, "remove the condition, or trust an identity provider for MFA with `doorward oidc mfa`", "no caller has multi-factor authentication unless an identity provider is trusted for it%s", l.withoutMFA(c))
 	}
 }
+
+const (
+	ignoresNestedClaim = "nested claims are ignored: no request carries the key %q"
+	mapNestedClaim     = "map the roles to a top-level claim at the provider"
+)
 
 // IsNestedClaim reports whether a condition key names a part of the objects in which Keycloak sends roles.
 func IsNestedClaim(key string) bool {
@@ -106,21 +116,46 @@ func (l *linter) keyOfAction(c *Condition, path string) {
 	if l.st.Actions.Not || l.carries == nil || op.IfExists || op.Quantifier == ForAllValues || op.Comparison == Null {
 		return
 	}
-	for _, t := range l.st.Actions.List {
-		names, known := matched(t.Value)
-		if !known || len(names) == 0 || t.Value == "*" {
-			continue
-		}
-		carried := func(name string) bool { return !strings.HasPrefix(name, "s3:") || l.carries(name, c.Key.Value) }
-		if slices.ContainsFunc(names, carried) {
-			continue
-		}
-		effect := "so the " + l.st.Effect.String() + " never applies to them"
-		if op.Comparison.Negated() && op.Quantifier == Single {
-			effect = "so the condition always holds for them"
-		}
-		l.warn("key-of-action", path, c.Key.Pos, l.carriers(c.Key.Value), "requests for %s never carry %s, %s", t.Value, c.Key.Value, effect)
+	entry := l.findLacking(c.Key.Value)
+	if entry == "" {
+		return
 	}
+	effect := "so the " + l.st.Effect.String() + " never applies to them"
+	if op.Comparison.Negated() && op.Quantifier == Single {
+		effect = "so the condition always holds for them"
+	}
+	l.warn("key-of-action", path, c.Key.Pos, l.carriers(c.Key.Value), "requests for %.80s never carry %s, %s", entry, c.Key.Value, effect)
+	l.markDead(l.isDeadKey(c))
+}
+
+// findLacking returns the first entry of Action whose requests never carry a key of the table or a tag, or "". All tags of a
+// family have the same result, so the number of searches does not grow with the statement.
+func (l *linter) findLacking(key string) string {
+	class := strings.ToLower(key)
+	if family, _, isTag := TagOf(key); isTag {
+		class = family.Prefix()
+	}
+	if entry, isCached := l.lacking[class]; isCached {
+		return entry
+	}
+	if l.lacking == nil {
+		l.lacking = map[string]string{}
+	}
+	results := map[string]bool{}
+	isCarried := func(name string) bool {
+		if _, isCached := results[name]; !isCached {
+			results[name] = !strings.HasPrefix(name, "s3:") || l.carries(name, key)
+		}
+		return results[name]
+	}
+	l.lacking[class] = ""
+	for _, t := range l.actions.entries {
+		if len(t.names) > 0 && !slices.ContainsFunc(t.names, isCarried) {
+			l.lacking[class] = t.Value
+			break
+		}
+	}
+	return l.lacking[class]
 }
 
 // carriers says which actions carry a key.
@@ -178,6 +213,7 @@ func (l *linter) keyType(c *Condition, path string, info KeyInfo) {
 	}
 	if suits != "" {
 		l.warn("key-type", path, c.Pos, suits, "%s cannot compare the values of %s", c.Operator, info.Name)
+		l.markDead(c.comparesNetworkAsText())
 	}
 }
 
@@ -219,6 +255,7 @@ func (l *linter) literalWildcards(c *Condition, path string) {
 	for _, t := range c.Values {
 		if slices.ContainsFunc(ParsePattern(t.Value, true, true), func(p Part) bool { return p.Kind == Any }) {
 			l.warn("wildcard", path, t.Pos, right, "%s takes the * in %q literally", c.Operator, t.Value)
+			l.markDead(c.needsValues())
 		}
 	}
 }
@@ -240,21 +277,26 @@ func (l *linter) secondsForDates(c *Condition, path string) {
 // contradictions finds conditions that cannot hold together, and principals that
 // leave out everyone.
 func (l *linter) contradictions() {
-	for i, c := range l.st.Conditions {
+	needing := map[string]Operator{} // of each key that must be present
+	for _, c := range slices.Backward(l.st.Conditions) {
+		op := c.Operator
+		if op.Comparison == Null && !slices.ContainsFunc(c.Values, isTrue) || op.Quantifier == ForAnyValue ||
+			op.Comparison != Null && op.Quantifier == Single && !op.IfExists && !op.Comparison.Negated() {
+			needing[strings.ToLower(c.Key.Value)] = op
+		}
+	}
+	for _, c := range l.st.Conditions {
 		if c.Operator.Comparison != Null || isFalse(c.Values) {
 			continue
 		}
-		for j, other := range l.st.Conditions {
-			op := other.Operator
-			needs := op.Comparison == Null && !slices.ContainsFunc(other.Values, isTrue) || op.Quantifier == ForAnyValue ||
-				op.Comparison != Null && op.Quantifier == Single && !op.IfExists && !op.Comparison.Negated()
-			if i != j && needs && strings.EqualFold(other.Key.Value, c.Key.Value) {
-				l.warn("never-applies", "Condition", c.Pos, "remove one of the two conditions", "Null requires %s to be missing and %s requires it to be present, %s", c.Key.Value, op, l.never())
-			}
+		if op, isNeeded := needing[strings.ToLower(c.Key.Value)]; isNeeded {
+			l.warn("never-applies", "Condition", c.Pos, "remove one of the two conditions", "Null requires %s to be missing and %s requires it to be present, %s", c.Key.Value, op, l.never())
+			l.markDead(true)
 		}
 	}
 	if ps := l.st.Principals; ps.Not && slices.ContainsFunc(ps.List, func(p Principal) bool { return p.Type == Everyone }) {
 		l.warn("never-applies", "NotPrincipal", ps.Pos, "use Principal", "NotPrincipal excludes everyone, %s", l.never())
+		l.markDead(true)
 	}
 }
 

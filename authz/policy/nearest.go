@@ -11,14 +11,17 @@ const longestCompared = 80
 // knownActions.
 func nearestAction(entry string) string {
 	service, name, _ := strings.Cut(entry, ":")
-	name = name[:min(len(name), longestCompared)]
+	service, name = strings.ToLower(service), strings.ToLower(name[:min(len(name), longestCompared)])
 	best, least := "", 2*longestCompared
-	for _, known := range knownActions[strings.ToLower(service)] {
-		if n := editDistance(strings.ToLower(name), strings.ToLower(known)); n < least || n == least && known < best {
+	for i, known := range knownActions[service] {
+		if max(len(name)-len(known), len(known)-len(name)) > least {
+			continue
+		}
+		if n := editDistance(name, foldedKnown[service][i]); n < least || n == least && known < best {
 			best, least = known, n
 		}
 	}
-	return strings.ToLower(service) + ":" + best
+	return service + ":" + best
 }
 
 // editDistance counts the letters to insert, delete or replace between two texts

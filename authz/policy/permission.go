@@ -86,6 +86,21 @@ func ScopeOf(permission string) Scope {
 	return scopes[permission]
 }
 
+// IsBucketReport reports whether a permission is for a report that covers one bucket, or all buckets on the resource "*".
+func IsBucketReport(permission string) bool {
+	return permission == "doorward:SearchAccessLog" || permission == "doorward:ListUsage"
+}
+
+// IsReportARN reports whether a resource names the reports of buckets, as arn:aws:doorward:::bucket/NAME does.
+func IsReportARN(resource string) bool {
+	parts := strings.SplitN(resource, ":", 6)
+	if len(parts) < 3 || !Covers(parts[2], "doorward") {
+		return false
+	}
+	kind, _, _ := strings.Cut(parts[len(parts)-1], "/")
+	return parts[2] == "doorward" || Covers(kind, "bucket")
+}
+
 // doorwardActions returns the declared permissions without their prefix.
 func doorwardActions() []string {
 	names := slices.Sorted(maps.Keys(scopes))

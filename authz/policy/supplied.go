@@ -59,23 +59,11 @@ func isIdentityKey(name string) bool {
 
 // NeedsBucketTags reports whether a condition of the statement depends on the tags of a bucket, which no request has here.
 func (st *Statement) NeedsBucketTags(c *Condition) bool {
+	_, _, isTag := TagOf(c.Key.Value)
+	return isTag && st.matchActions().needsBucketTags(c)
+}
+
+func (set actionSet) needsBucketTags(c *Condition) bool {
 	family, _, isTag := TagOf(c.Key.Value)
-	return isTag && (family == S3BucketTag || family == ResourceTag && st.coversS3())
-}
-
-// coversS3 reports whether the statement can apply to a request for a bucket or an object.
-func (st *Statement) coversS3() bool {
-	isS3Resource := func(t Text) bool { r := reachOf(t.Value); return r[OnBucket] || r[OnObject] }
-	if !st.Resources.Not && !slices.ContainsFunc(st.Resources.List, isS3Resource) {
-		return false
-	}
-	return slices.ContainsFunc(S3Actions, func(a Action) bool {
-		name := strings.ToLower(a.Name)
-		return st.Actions.Not != slices.ContainsFunc(st.Actions.List, func(t Text) bool { return Covers(strings.ToLower(t.Value), name) })
-	})
-}
-
-// coversOnlyS3 reports whether every action of the statement is one of S3.
-func (st *Statement) coversOnlyS3() bool {
-	return !st.Actions.Not && !slices.ContainsFunc(st.Actions.List, func(t Text) bool { return !strings.HasPrefix(strings.ToLower(t.Value), "s3:") })
+	return isTag && (family == S3BucketTag || family == ResourceTag && set.coversS3)
 }

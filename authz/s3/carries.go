@@ -18,11 +18,17 @@ func Carries(action, key string) bool {
 // keyOf finds a key by its name in lower case, a family by one that begins with
 // the family's.
 func keyOf(folded string) (Key, bool) {
-	for k := Key(1); k < numKeys; k++ {
-		name := strings.ToLower(k.Name())
-		if folded == name || strings.HasSuffix(name, "/") && strings.HasPrefix(folded, name) {
-			return k, true
-		}
+	if slash := strings.IndexByte(folded, '/'); slash >= 0 {
+		folded = folded[:slash+1]
 	}
-	return 0, false
+	k, ok := keyIDs[folded]
+	return k, ok
 }
+
+var keyIDs = func() map[string]Key {
+	ids := make(map[string]Key, numKeys)
+	for k := Key(1); k < numKeys; k++ {
+		ids[strings.ToLower(k.Name())] = k
+	}
+	return ids
+}()
