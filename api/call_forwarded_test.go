@@ -13,7 +13,7 @@ import (
 func TestOnlyTrustedProxiesTellTheClientsAddress(t *testing.T) {
 	t.Parallel()
 	office := strings.Replace(allow("s3:CreateBucket iam:GetUser", "*"), `"Effect"`,
-		`"Condition":{"IpAddress":{"aws:SourceIp":"192.0.2.0/24"},"Bool":{"aws:SecureTransport":"true"}},"Effect"`, 1)
+		`"Condition":{"IpAddress":{"aws:SourceIp":["192.0.2.0/24","10.0.0.0/8"]},"Bool":{"aws:SecureTransport":"true"}},"Effect"`, 1)
 	for _, row := range []struct {
 		name, trusted, from, scheme string
 		want                        int
@@ -21,9 +21,10 @@ func TestOnlyTrustedProxiesTellTheClientsAddress(t *testing.T) {
 		{"a trusted gateway", "127.0.0.0/8", "192.0.2.7", "https", 200},
 		{"a client that names another address before its own", "127.0.0.0/8", "192.0.2.7, 198.51.100.1", "https", 403},
 		{"a proxy that adds the port", "127.0.0.0/8", "192.0.2.7:41000", "HTTPS", 200},
-		{"an outsider behind an untrusted proxy in the office", "127.0.0.0/8", "198.51.100.1, 192.0.2.7", "https", 403},
-		{"a client without TLS behind that proxy", "127.0.0.0/8", "192.0.2.8, 192.0.2.7", "http, https", 403},
-		{"a colleague behind that proxy", "127.0.0.0/8", "192.0.2.8, 192.0.2.7", "https, https", 200},
+		{"an outsider behind an untrusted proxy in the office", "127.0.0.0/8", "198.51.100.1, 10.0.0.7", "https", 403},
+		{"a workstation behind the office's public proxy", "127.0.0.0/8", "172.16.0.5, 192.0.2.7", "https", 200},
+		{"a client without TLS behind the public proxy", "127.0.0.0/8", "192.0.2.8, 192.0.2.7", "http, https", 403},
+		{"a colleague behind the private proxy", "127.0.0.0/8", "192.0.2.8, 10.0.0.7", "https, https", 200},
 		{"a client without TLS", "127.0.0.0/8", "192.0.2.7", "http", 403},
 		{"no address", "127.0.0.0/8", "", "https", 403},
 		{"somebody else", "203.0.113.0/24", "192.0.2.7", "https", 403},

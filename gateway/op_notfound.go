@@ -41,10 +41,10 @@ func (x *exchange) checkNotFound() error {
 	}
 	list, listing := x.authzRequest, sidecar.Decision{}
 	list.Method, list.Target = http.MethodGet, before+"?list-type=2"
-	x.gateway.config.Sidecar.AuthorizeObjects(x.in.Context(), &list, &listing, func(*sidecar.Decision) {})
-	if listing.Allowed() && x.applyClaim(&list.Remote, &list.Secure) {
+	x.askForClients(&list.Remote, &list.Secure, func(bool) bool {
 		x.gateway.config.Sidecar.AuthorizeObjects(x.in.Context(), &list, &listing, func(*sidecar.Decision) {})
-	}
+		return listing.Allowed()
+	})
 	if !listing.Allowed() || listing.Bucket != d.Bucket || listing.Key != "" {
 		return nil
 	}

@@ -1,10 +1,12 @@
 package forwarded
 
 import (
+	"context"
 	"crypto/tls"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -121,4 +123,42 @@ func TestClientsCannotForgeTheirAddress(t *testing.T) {
 func FuzzResolve(f *testing.F) {
 	f.Add("10.0.0.2, [::1]:80", "https")
 	f.Fuzz(func(t *testing.T, addresses, schemes string) { checkForgery(t, addresses, schemes) })
+}
+
+func TestOnlyANearbyPeerClaimsAnAddress(t *testing.T) {
+	const claimed = "203.0.113.9"
+	for _, row := range []struct {
+		name, local, peer, chain string
+		counts                   bool
+	}{
+		{"a private load balancer", "192.0.2.1", "172.16.0.1", claimed, true},
+		{"one on this host", "192.0.2.1", "127.0.0.1", claimed, true},
+		{"one in an overlay network", "192.0.2.1", "100.127.0.1", claimed, true},
+		{"one in the host's public network", "192.0.2.1", "192.0.200.1", claimed, true},
+		{"the same with IPv6", "2001:db8:1::1", "2001:db8:1:ff::1", claimed, true},
+		{"one before a listed load balancer", "192.0.2.1", "10.0.0.1", claimed + ", 172.16.0.1", true},
+		{"any peer if the host's address is unknown", "", "198.51.100.7", claimed, true},
+		{"a CDN", "192.0.2.1", "198.51.100.7", claimed, false},
+		{"a CDN in the next network", "192.0.2.1", "192.1.0.1", claimed, false},
+		{"a CDN with IPv6", "2001:db8:1::1", "2001:db8:2::1", claimed, false},
+		{"a CDN before a listed load balancer", "10.0.0.2", "10.0.0.1", claimed + ", 198.51.100.7", false},
+	} {
+		sent := request(net.JoinHostPort(row.peer, "9"), true, []string{row.chain}, []string{"http, https"})
+		if row.local != "" {
+			sent = sent.WithContext(context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP(row.local), Port: 443}))
+		}
+		resolved := proxies(t, new(strings.Builder)).Resolve(sent)
+		claim, _ := ClaimOf(resolved.Context())
+		if (claim.Address.String() == claimed) != row.counts || resolved.TLS != nil && !claim.IsPlain {
+			t.Errorf("%s: %+v", row.name, claim)
+		}
+
+		// A node in another network applies what the gateway has found.
+		passed := request("10.0.0.1:9", true, nil, nil)
+		passed = passed.WithContext(context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP("10.0.0.2")}))
+		Describe(passed.Header, resolved)
+		if atNode, _ := ClaimOf(proxies(t, new(strings.Builder)).Resolve(passed).Context()); atNode.Address != claim.Address {
+			t.Errorf("%s: the node has %v, and the gateway %v", row.name, atNode.Address, claim.Address)
+		}
+	}
 }
