@@ -35,6 +35,9 @@ func (c *Call) Authorize(permission string, about func(*Call) []Target) error {
 		if err := c.Need(permission, t); err != nil {
 			return err
 		}
+		if err := c.checkAllBuckets(permission, t); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -1,0 +1,38 @@
+package call
+
+import (
+	"slices"
+
+	"github.com/doorward/doorward/api/guard"
+	"github.com/doorward/doorward/authz/policy"
+	"github.com/doorward/doorward/iam"
+)
+
+// checkAllBuckets denies a report on all buckets if a Deny withholds that report on any bucket. It evaluates the policies as if such
+// a Deny named "*", so the result does not depend on which buckets exist.
+func (c *Authorization) checkAllBuckets(permission string, t Target) error {
+	if t.ARN != "*" || !policy.IsBucketReport(permission) {
+		return nil
+	}
+	parse := func(kind policy.Kind, text string) *policy.Document {
+		return widenReportDenies(c.Node.Document(kind, text))
+	}
+	d := c.connection().Evaluate(parse, c.Caller.Policies, c.RequestFor(permission, t))
+	if !guard.Forbids(d) {
+		return nil
+	}
+	return iam.Errorf(iam.AccessDenied, "A policy denies you %s on some buckets, so you cannot use it for all buckets. Select one bucket.", permission)
+}
+
+// widenReportDenies returns a copy of a document in which each Deny on the reports of a bucket has the resource "*".
+func widenReportDenies(d *policy.Document) *policy.Document {
+	widened := *d
+	widened.Statements = slices.Clone(d.Statements)
+	for i, st := range d.Statements {
+		namesReport := slices.ContainsFunc(st.Resources.List, func(t policy.Text) bool { return policy.IsReportARN(t.Value) })
+		if st.Effect == policy.Deny && !st.Resources.Not && namesReport {
+			widened.Statements[i].Resources.List = []policy.Text{{Value: "*"}}
+		}
+	}
+	return &widened
+}
