@@ -80,6 +80,28 @@ func TestADenialThatDependsOnTheConnectionNamesTheKey(t *testing.T) {
 	}
 }
 
+func TestAnAllowThatDependsOnTheConnectionNamesTheKey(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	plain := strings.Replace(allowReadsIf(`{"Bool":{"aws:SecureTransport":"false"}}`), "Allow", "Deny", 1)
+	dana := w.user("dana", allow("s3:*", "*"), plain)
+	for request, want := range map[string]string{
+		`"action":"s3:GetObject"`: "ALLOW [aws:SecureTransport]",
+		`"action":"s3:PutObject"`: "ALLOW <nil>",
+		`"action":"s3:GetObject","context":{"aws:SecureTransport":["true"]}`:  "ALLOW <nil>",
+		`"action":"s3:GetObject","context":{"aws:SecureTransport":["false"]}`: "DENY <nil>",
+	} {
+		for _, x := range []map[string]any{
+			w.mustJSON(w.root, "POST", "/v1/explain", `{"user":"dana","resource":"s3://payroll/a",`+request+`}`),
+			w.mustJSON(dana, "POST", "/v1/caller/explain", `{"resource":"s3://payroll/a",`+request+`}`),
+		} {
+			if got := fmt.Sprint(x["effect"], " ", x["depends_on"]); got != want {
+				t.Errorf("%s: %s, want %s", request, got, want)
+			}
+		}
+	}
+}
+
 func TestADenialCanDependOnBothSessionAndAddress(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

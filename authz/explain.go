@@ -29,6 +29,9 @@ type Explanation struct {
 	By *StatementName `json:"by,omitempty"`
 	// Missing is, for NEED, the condition keys whose values the answer turns on.
 	Missing []string `json:"missing,omitempty"`
+	// DependsOn is, for ALLOW, the condition keys that the request was evaluated without, although real requests have them, and
+	// whose values can deny it. [Explain] does not set it.
+	DependsOn []string `json:"depends_on,omitempty"`
 	// Layers are the layers that there are, in the order of evaluation.
 	Layers []LayerVerdict `json:"layers"`
 

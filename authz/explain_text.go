@@ -14,7 +14,7 @@ import (
 // each layer with its closest non-matching statements below it.
 func (x Explanation) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s on %s, requested by %s: %s\n", x.Effect, x.Action, printable.Line(x.Resource), orAnonymous(x.Principal), x.reason())
+	fmt.Fprintf(&b, "%s %s on %s, requested by %s: %s\n", x.Effect, x.Action, printable.Line(x.Resource), orAnonymous(x.Principal), x.reason()+x.caveat())
 	for i := range x.Layers {
 		x.Layers[i].write(&b)
 	}
@@ -41,6 +41,14 @@ func (x *Explanation) reason() string {
 		return "the root user is allowed every action that no policy denies"
 	}
 	return phrase(x.Layer) + " does not allow it"
+}
+
+// caveat names the conditions that can still deny an allowed request.
+func (x *Explanation) caveat() string {
+	if len(x.DependsOn) == 0 {
+		return ""
+	}
+	return ", unless a condition on " + strings.Join(x.DependsOn, " or ") + " denies it"
 }
 
 // phrase names a layer in a sentence.

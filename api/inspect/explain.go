@@ -80,15 +80,19 @@ func Explain(c *call.Call, in *v1.Question) (*v1.Explanation, error) {
 	return x, nil
 }
 
-// reconsiderConnection corrects a denial that results from an omitted address or transport. Real requests have both.
+// reconsiderConnection corrects a denial, and qualifies an Allow, that results from an omitted address or transport. Real requests
+// have both.
 func reconsiderConnection(c *call.Call, x *v1.Explanation, who *authz.Identity, in *v1.Inquiry) {
-	if x.Effect != authz.Deny.String() || x.Fault != "" {
+	if x.Effect == authz.Need.String() || x.Fault != "" {
 		return
 	}
 	policies, r, hidden := prepareRequest(c, who, in)
-	if open := explainRequest(c, policies, r, hidden, findUnknownOrConnection(in)); open.Effect == authz.Need.String() {
+	switch open := explainRequest(c, policies, r, hidden, findUnknownOrConnection(in)); {
+	case x.Effect == authz.Allow.String():
+		x.DependsOn = open.Missing
+	case open.Effect == authz.Need.String():
 		x.Explanation = leaveOpen(x.Explanation, open.Missing...) // its layers show the values that the policies expect
-	} else if x.Explicit {
+	case x.Explicit:
 		x.Explanation = open // names a cause that holds for every connection
 	}
 }

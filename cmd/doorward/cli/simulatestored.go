@@ -78,6 +78,9 @@ func (a *app) summarizeExplanation(x *v1.Explanation) client.Simulated {
 		answer.Decision = undetermined
 	case x.Effect == authz.Allow.String():
 		answer.Decision = "allowed"
+		if len(x.DependsOn) > 0 {
+			a.say("%s on %s: allowed unless a condition on %s denies it", x.Action, x.Resource, strings.Join(x.DependsOn, " or "))
+		}
 		if x.NeedsFilePermissions {
 			a.say("%s on %s: allowed only if %s", x.Action, x.Resource, v1.FilePermissions)
 		}

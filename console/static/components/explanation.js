@@ -57,7 +57,7 @@ const miss = (m, name) => grantOf(m.statement.policy)
  * @param {string} [name]
  */
 export function explained(x, name = "This caller") {
-  const [word, mood] = verdicts[x.needs_file_permissions ? "NEED" : x.effect];
+  const [word, mood] = verdicts[x.needs_file_permissions || x.depends_on ? "NEED" : x.effect];
   const near = x.layers.flatMap((layer) => layer.near || []);
   const what = [` ${deed(x.action)} `, code(placeOf(x.resource) || "all")];
   const isOwnPolicy = x.layer === "identity" && x.layers.some(({ layer }) => layer === "parent");
@@ -74,6 +74,7 @@ export function explained(x, name = "This caller") {
       ` ${name} ${x.effect === "ALLOW" ? "can" : x.effect === "DENY" ? "cannot" : "can, depending on the request,"}`,
       what,
       x.needs_file_permissions && ", if the file permissions allow it",
+      x.depends_on && [", unless a condition on ", code(x.depends_on.join(" or ")), " denies it"],
       ". ",
       because),
     x.credential && name !== "You" && note(describeCredential(x.credential)),
