@@ -167,22 +167,27 @@ func (p positions) key() string {
 	return string(b)
 }
 
-// close adds what is reached without text, sorts, and drops duplicates.
+// close adds to sorted positions what is reached without text, and drops duplicates.
 func (m *machine) close(p positions) positions {
-	for k := 0; k < len(p); k++ {
-		if i, e, ok := m.at(p[k]); ok && e.skips(i) && !slices.Contains(p[k+1:], p[k]+1) {
-			p = append(p, p[k]+1)
+	closed := make(positions, 0, len(p)+len(p)/2+1)
+	for _, pos := range p {
+		if len(closed) > 0 && pos <= closed[len(closed)-1] {
+			continue
+		}
+		closed = append(closed, pos)
+		for i, e, ok := m.at(pos); ok && e.skips(i); i, e, ok = m.at(pos) {
+			pos++
+			closed = append(closed, pos)
 		}
 	}
-	slices.Sort(p)
-	return slices.Compact(p)
+	return closed
 }
 
-func (m *machine) start() positions { return m.close(slices.Clone(m.first)) }
+func (m *machine) start() positions { return m.close(m.first) }
 
 // step reads one symbol.
 func (m *machine) step(p positions, r rune) positions {
-	var next positions
+	next := make(positions, 0, len(p))
 	for _, pos := range p {
 		i, e, ok := m.at(pos)
 		if e.loose && r < 0 {
@@ -204,7 +209,7 @@ func (m *machine) step(p positions, r rune) positions {
 		}
 	}
 	slices.Sort(next)
-	return m.close(slices.Compact(next))
+	return m.close(next)
 }
 
 // letters are the symbols that lead to different states: one that is spelled
