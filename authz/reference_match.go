@@ -193,6 +193,9 @@ func (m *matcher) resource() (truth, Facts) {
 	}
 	matched, missing := no, Facts(0)
 	for _, entry := range e.List {
+		if !e.Not && hasOtherPrefix(entry.Value, m.request.Resource) {
+			continue
+		}
 		t, facts, valueless := m.resourceEntry(entry.Value)
 		if e.Not && m.statement.Effect == policy.Allow {
 			if valueless {
@@ -211,6 +214,14 @@ func (m *matcher) resource() (truth, Facts) {
 		return matched.not(), missing
 	}
 	return matched, missing
+}
+
+// hasOtherPrefix reports whether an ARN differs from an entry before the entry's first wildcard or variable.
+func hasOtherPrefix(entry, resource string) bool {
+	if at := strings.IndexAny(entry, "*?$"); at >= 0 {
+		entry = entry[:at]
+	}
+	return resource != "*" && !strings.HasPrefix(resource, entry)
 }
 
 // requiredFacts returns the facts that a resource's variables without a default wait for.
