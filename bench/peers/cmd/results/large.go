@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -27,6 +28,7 @@ type largeSite struct {
 	token, group string
 	ids          []string
 	members      atomic.Int64
+	saves        int // of the policy with home folders
 }
 
 // largeSection measures the node's CPU time for calls on large records, at two sizes.
@@ -52,6 +54,8 @@ func (p *page) compareSizes(sites ...*largeSite) error {
 		{"history, a change of the bucket policy", 1, (*largeSite).readHistory},
 		{"check of that policy", 1, (*largeSite).checkPolicy},
 		{"a page of the access review", 1, (*largeSite).review},
+		{"AssumeRole, a Deny with up to 100 actions and 29 conditions", 1, (*largeSite).assumeWithDeny},
+		{"a bucket policy with up to 380 home folders", 1, (*largeSite).saveHomeFolders},
 	} {
 		var contestants []contestant
 		for i, s := range sites {
@@ -168,4 +172,30 @@ func (s *largeSite) review() error {
 	var page v1.Review
 	_, err := s.admin.JSON(s.ctx, http.MethodGet, "/v1/access-review?MaxItems=100", nil, &page)
 	return checkMinCount(len(page.Access), 100, err)
+}
+
+// joinNumbered joins copies of a text, in which # is the number of the copy.
+func joinNumbered(count int, text string) string {
+	list := make([]string, count)
+	for n := range list {
+		list[n] = strings.ReplaceAll(text, "#", strconv.Itoa(n))
+	}
+	return strings.Join(list, ",")
+}
+
+// assumeWithDeny passes a session policy that the node must check for each pair of an action and a condition.
+func (s *largeSite) assumeWithDeny() error {
+	document := `{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Action":[` + joinNumbered(s.named(), `"s3:*e*"`) +
+		`],"Resource":"*","Condition":{"StringEquals":{` + joinNumbered(max(1, s.named()*29/100), `"s3:ExistingObjectTag/#":"a"`) + `}}}]}`
+	_, _, err := s.admin.AssumeRole(s.ctx, client.AssumeRole{Name: "job", Policy: document})
+	return err
+}
+
+// saveHomeFolders alternates between two actions, so that each call changes the policy.
+func (s *largeSite) saveHomeFolders() error {
+	s.saves++
+	action := []string{"s3:GetObject", "s3:PutObject"}[s.saves%2]
+	_, err := s.admin.PutBucketPolicy(s.ctx, "shared", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"000000000000"},"Action":"`+action+
+		`","Resource":[`+joinNumbered(s.named()*38/10, `"arn:aws:s3:::shared/project#/${aws:username}/*"`)+`]}]}`)
+	return err
 }
