@@ -245,6 +245,20 @@ func TestANestedClaimCannotRestrictAnAllow(t *testing.T) {
 	}
 }
 
+func TestAClaimKeyOfMinIOCannotRestrictAnAllow(t *testing.T) {
+	for condition, isRejected := range map[string]bool{
+		`"StringNotEquals":{"jwt:groups":"guests"}`:         true,
+		`"ForAllValues:StringLike":{"LDAP:groups":"staff"}`: true,
+		`"StringEquals":{"jwt:groups":"staff"}`:             false, // it allows nothing
+		`"StringNotEquals":{"ldap:8443/realm:sub":"a"}`:     false, // a provider's host and port
+	} {
+		got := findIn(t, policy.Identity, `"Effect":"Allow","Action":"s3:GetObject","Resource":"*","Condition":{`+condition+`}`)
+		if len(got) > 0 != isRejected {
+			t.Errorf("%s: %v", condition, got)
+		}
+	}
+}
+
 func TestOnlyAStoredStatementIsExempt(t *testing.T) {
 	const stored = `"Effect":"Deny","Principal":{"AWS":"111122223333"},"Action":["s3:GetObject","s3:PutObject"],"Resource":"@b",` +
 		`"Condition":{"StringLike":{"aws:username":["a","b"]}}`
