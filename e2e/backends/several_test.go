@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -307,6 +308,7 @@ func TestAGatewayWithOneServerServesOnlyItsBuckets(t *testing.T) {
 
 // TestConfinementWithTwoServers attacks buckets at the second server, which have copies with other content at the first.
 func TestConfinementWithTwoServers(t *testing.T) {
+	tier.Long(t, tier.Servers)
 	t.Parallel()
 	p := startPair(t, servers["versitygw"])
 	p.command(t, "backend add ceph")

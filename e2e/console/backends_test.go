@@ -10,9 +10,11 @@ import (
 
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestTheConsoleServesSeveralServersAndCopiesOnlyWithinOne(t *testing.T) {
+	tier.Long(t, tier.Console)
 	t.Parallel()
 	first, second, key, more := versitygw(t), versitygw(t), store{}.file(t, "backend:backend-secret\n"), t.TempDir()
 	address, err := freeport.Addresses(3)
@@ -70,6 +72,7 @@ func TestTheConsoleServesSeveralServersAndCopiesOnlyWithinOne(t *testing.T) {
 }
 
 func TestAnUploadInTheConsoleBelongsToItsUser(t *testing.T) {
+	tier.Long(t, tier.Console)
 	if os.Geteuid() != 0 {
 		t.Skip("NOT TESTED: a shared file system, because only root can act as other users")
 	}
@@ -134,6 +137,7 @@ func TestAnUploadInTheConsoleBelongsToItsUser(t *testing.T) {
 }
 
 func TestTheConsoleReportsIDsWithoutEffect(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := startBuiltIn(t)
 	s.doorward(t, "user", "create", "alice", "--posix-uid", "1001", "--posix-gid", "100", "--secret-key-file", s.file(t, password))
 	b := open(t, s.Endpoint)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/e2e/stage"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // clusterStatus is what doorward cluster status prints.
@@ -24,6 +25,7 @@ type clusterStatus struct {
 
 // TestAClusterIsRun adds a member, moves the leader, takes a backup and removes a node, on a store of three.
 func TestAClusterIsRun(t *testing.T) {
+	tier.Long(t, tier.Console)
 	t.Parallel()
 	binary, err := filepath.Abs("../../bin/doorward")
 	if err != nil {

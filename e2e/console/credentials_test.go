@@ -4,9 +4,12 @@ import (
 	"html"
 	"net/http"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestPagesDescribeTheCredentialThatSigned(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := startBuiltIn(t)
 	s.doorward(t, "bucket", "create", "photos")
 	s.doorward(t, "user", "create", "carol", "--secret-key-file", s.file(t, password), "--policy", "readwrite")

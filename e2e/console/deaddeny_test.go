@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/e2e/stage"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // The archive has the data and the root key of `doorward dev`. Its bucket ledger has a Deny of s3:DeleteObject on the bucket's own ARN.
 func TestABucketPolicyIsShownWithItsDeadDeny(t *testing.T) {
+	tier.Long(t, tier.Console)
 	dir := t.TempDir()
 	stage.Unpack(t, "testdata/dead-deny-10b21ac0.tar.gz", dir)
 	s := start(t, "--data", filepath.Join(dir, "data"))

@@ -5,10 +5,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
 func TestHomeShowsTheDiskSpaceOfTheBuiltInServer(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := startBuiltIn(t)
 	wait.Until(t, "the status has the disk space", func() bool {
 		out, _ := s.try("status")

@@ -3,10 +3,13 @@ package console
 import (
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestAnEndStaysUnlessSomebodyChangesIt: who gives again what ends sees the end first.
 func TestAnEndStaysUnlessSomebodyChangesIt(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	const end = "2999-01-31T12:00:00Z"
 	s.doorward(t, "group", "create", "staff")

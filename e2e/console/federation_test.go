@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/ldap/slapdtest"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // asDirectoryUser signs in with an LDAP password, and returns a function that runs doorward with that session.
@@ -42,6 +43,7 @@ func (s store) asDirectoryUser(t *testing.T, name string) func(args ...string) s
 
 // TestLDAPUsersRequestAccessAndHavePOSIXIDs has alice request access in the console, and bob on the command line.
 func TestLDAPUsersRequestAccessAndHavePOSIXIDs(t *testing.T) {
+	tier.Long(t, tier.Console)
 	t.Parallel()
 	s := store{}
 	s = serve(t, "DOORWARD_LDAP_URL="+slapdtest.Start(t), "DOORWARD_LDAP_LOOKUP_DN="+slapdtest.LookupDN, "DOORWARD_LDAP_LOOKUP_PASSWORD_FILE="+s.file(t, slapdtest.LookupPassword),

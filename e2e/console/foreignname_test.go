@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/ldap/slapdtest"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestAnLDAPUserWithASpaceGetsAGrant(t *testing.T) {
+	tier.Long(t, tier.Console)
 	t.Parallel()
 	s := store{}
 	s = serve(t, "DOORWARD_LDAP_URL="+slapdtest.Start(t), "DOORWARD_LDAP_LOOKUP_DN="+slapdtest.LookupDN, "DOORWARD_LDAP_LOOKUP_PASSWORD_FILE="+s.file(t, slapdtest.LookupPassword),

@@ -5,10 +5,13 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestActionsEndWholeAtLimits repeats actions, runs them at their limits, and drops their responses.
 func TestActionsEndWholeAtLimits(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	s.doorward(t, "user", "create", "ida", "--secret-key-file", s.file(t, password), "--policy", "readonly")
 	s.doorward(t, "user", "create", "nora", "--secret-key-file", s.file(t, password), "--policy", "administrator")

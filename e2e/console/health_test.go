@@ -8,11 +8,13 @@ import (
 
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
 // TestAConditionHasATitleASentenceAndACommand stops the only gateway of an installation.
 func TestAConditionHasATitleASentenceAndACommand(t *testing.T) {
+	tier.Long(t, tier.Console)
 	t.Parallel()
 	address, err := freeport.Addresses(3)
 	if err != nil {

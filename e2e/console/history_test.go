@@ -1,9 +1,14 @@
 package console
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
+)
 
 // TestAMistakeIsTakenBack deletes a user by mistake, and finds the change in the history.
 func TestAMistakeIsTakenBack(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	s.doorward(t, "group", "create", "staff")
 	s.doorward(t, "user", "create", "zoe", "--secret-key-file", s.file(t, password))

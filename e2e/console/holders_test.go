@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestAccessIsCompleteBehindALargeGroup: a user with a grant of her own sorts behind more members than a page of the list has.
 func TestAccessIsCompleteBehindALargeGroup(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	list := "name,groups,secret_key\nzoe,staff," + password + "\n"
 	for i := range 2100 {
@@ -48,6 +51,7 @@ func TestAccessIsCompleteBehindALargeGroup(t *testing.T) {
 }
 
 func TestAccessShowsSessionsOutsidersAndExcludedBuckets(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	s.doorward(t, "policy", "create", "most", s.file(t, `{"Version":"2012-10-17","Statement":
 		{"Effect":"Allow","Action":"s3:*","NotResource":["arn:aws:s3:::payroll","arn:aws:s3:::payroll/*"]}}`))

@@ -1,8 +1,13 @@
 package console
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
+)
 
 func TestHomeOmitsACallThatChangedNothing(t *testing.T) {
+	tier.Long(t, tier.Console)
 	t.Parallel()
 	s := serve(t)
 	s.doorward(t, "user", "create", "ann", "--generate")

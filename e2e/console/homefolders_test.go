@@ -4,9 +4,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestHomeFoldersShowTheirOwners(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := startBuiltIn(t)
 	s.doorward(t, "group", "create", "staff")
 	folders := map[string]string{}

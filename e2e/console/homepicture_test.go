@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -25,6 +26,7 @@ const addEarlierHours = `
 
 // TestHomeShowsTrafficStorageAndTheDisk also takes the picture of the manual.
 func TestHomeShowsTrafficStorageAndTheDisk(t *testing.T) {
+	tier.Long(t, tier.Console)
 	dir := shortTempDir(t)
 	s := start(t, "--s3", "--data", dir, "--gateway", "127.0.0.1:0")
 	s.doorward(t, "user", "create", "nora", "--secret-key-file", s.file(t, password), "--policy", "administrator")

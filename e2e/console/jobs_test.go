@@ -6,12 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
 // TestTheJobsThatPeopleComeFor plays ten of them as somebody does who has not seen the console, on a laptop and on a phone, and holds each
 // against what the S3 server then does.
 func TestTheJobsThatPeopleComeFor(t *testing.T) {
+	tier.Long(t, tier.Console)
 	for _, l := range []look{{"light", 1366}, phone} {
 		t.Run(fmt.Sprint(l.width), func(t *testing.T) { doJobs(t, l) })
 	}
@@ -215,6 +217,7 @@ func doJobs(t *testing.T, l look) {
 
 // TestTheConsoleCausesNoRefusal: whoever goes through all that the console shows is refused nothing, neither by the S3 server nor by the store.
 func TestTheConsoleCausesNoRefusal(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := before(t, versitygw(t))
 	for _, key := range []string{"photos", "salaries", "photos/2026/cat.txt"} {
 		s.object(t, "PUT", key, "", "")

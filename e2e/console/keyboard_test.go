@@ -3,6 +3,8 @@ package console
 import (
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // reach goes to a control by the Tab key, and holds that one sees where the keyboard is.
@@ -58,6 +60,7 @@ func (b *browser) find(page string) {
 
 // TestTheKeyboardAloneChangesEverything does what each page is there for without a mouse, and asks the store whether it was done.
 func TestTheKeyboardAloneChangesEverything(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	s.doorward(t, "user", "create", "anna")
 	s.doorward(t, "access-key", "create", "anna")

@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestALargeStoreIsSearched finds what is behind the first page of long lists, in the lists and in dialogs, without reading them.
 func TestALargeStoreIsSearched(t *testing.T) {
+	tier.Long(t, tier.Console)
 	const users = 2500
 	s := start(t)
 	list := "name,groups\n"
@@ -78,6 +81,7 @@ func TestALargeStoreIsSearched(t *testing.T) {
 
 // TestTwoListsOfAPageAreSearched each by its own text, which the address keeps.
 func TestTwoListsOfAPageAreSearched(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	s.doorward(t, "user", "create", "alice", "--secret-key-file", s.file(t, password), "--policy", "administrator")
 	alice := s
@@ -132,6 +136,7 @@ func (b *browser) intercept(path string) {
 
 // TestTheSearchReadsLongListsToTheirEnd looks for a user behind the 10,000 records that one call reads.
 func TestTheSearchReadsLongListsToTheirEnd(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	var list strings.Builder
 	list.WriteString("name\n")

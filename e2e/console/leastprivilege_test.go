@@ -3,11 +3,14 @@ package console
 import (
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestSuggestAndReplay: the console shows a suggestion as a diff and attaches nothing; editors and dialogs report what a change
 // would deny.
 func TestSuggestAndReplay(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	draft := func(effect, principal, resource string) string {
 		return `{"Version":"2012-10-17","Statement":[{"Effect":"` + effect + `",` + principal + `"Action":"s3:*Object","Resource":"arn:aws:s3:::` + resource + `"}]}`

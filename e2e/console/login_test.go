@@ -23,6 +23,7 @@ import (
 	"github.com/oauth2-proxy/mockoidc"
 
 	"github.com/doorward/doorward/api/ldap/slapdtest"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // laptop is a user's home directory, in which programs run without any credentials in their environment.
@@ -167,6 +168,7 @@ const botoRead = `import boto3, sys
 print(boto3.Session(profile_name="doorward").client("s3", endpoint_url=sys.argv[1]).get_object(Bucket="lab", Key="a.txt")["Body"].read())`
 
 func TestFromANewProviderToTheCommandLine(t *testing.T) {
+	tier.Long(t, tier.Console)
 	requirePrograms(t, "/usr/bin/aws", "/usr/bin/python3", "/usr/bin/rclone")
 	s := startBuiltIn(t)
 	idp, l, b := startMockOIDC(t), newLaptop(t), open(t, s.Endpoint)
@@ -310,6 +312,7 @@ func TestFromANewProviderToTheCommandLine(t *testing.T) {
 }
 
 func TestLoginWithLDAPAndWithASecretKey(t *testing.T) {
+	tier.Long(t, tier.Console)
 	t.Parallel()
 	s := store{}
 	s = serve(t, "DOORWARD_LDAP_URL="+slapdtest.Start(t), "DOORWARD_LDAP_LOOKUP_DN="+slapdtest.LookupDN, "DOORWARD_LDAP_LOOKUP_PASSWORD_FILE="+s.file(t, slapdtest.LookupPassword),

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // readLog opens an address, and returns the wording of each entry of its log.
@@ -44,6 +46,7 @@ func (s store) asUser(name string) store {
 }
 
 func TestAChangeHasOneWordingEverywhere(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := startBuiltIn(t)
 	s.doorward(t, "user", "create", "nora", "--secret-key-file", s.file(t, password), "--policy", "administrator", "--policy", "readwrite")
 	nora := s.asUser("nora")
@@ -84,6 +87,7 @@ func TestAChangeHasOneWordingEverywhere(t *testing.T) {
 }
 
 func TestEachCallerSeesItsOwnPartOfTheLogs(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := startBuiltIn(t)
 	s.doorward(t, "activity", "enable")
 	s.object(t, "PUT", "data", "", "")

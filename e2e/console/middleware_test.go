@@ -10,12 +10,14 @@ import (
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/middleware"
 	"github.com/doorward/doorward/middleware/middlewaretest"
 )
 
 func TestTheFileBrowserWorksWithTheMiddleware(t *testing.T) {
+	tier.Long(t, tier.Console)
 	listener, url := middlewaretest.Listen(t)
 	s := start(t, "--s3-url", url)
 	s.Gateway = url

@@ -24,6 +24,7 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -213,6 +214,7 @@ const (
 )
 
 func TestCommandsTellSSOUsersWithOneSessionNameApart(t *testing.T) {
+	tier.Long(t, tier.Console)
 	n := startNamesakes(t)
 	wait.Until(t, "the gateway logs", func() bool {
 		n.send(t, "PUT", "lab/first", "", "")

@@ -4,10 +4,13 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestANewcomerLooksAround opens the store of make run.
 func TestANewcomerLooksAround(t *testing.T) {
+	tier.Long(t, tier.Console)
 	dir, err := os.MkdirTemp("", "s3") // t.TempDir is too long for the path of a socket
 	if err != nil {
 		t.Fatal(err)

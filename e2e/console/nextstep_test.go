@@ -10,11 +10,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
 // TestEachJobHasItsNextStep follows jobs to their end, against the S3 server of `make run`.
 func TestEachJobHasItsNextStep(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := startBuiltIn(t)
 	anonymous := store{Gateway: s.Gateway}
 	s.putFiles(t, "photos", "", "photos/private.txt", "private")
@@ -248,6 +250,7 @@ func TestEachJobHasItsNextStep(t *testing.T) {
 }
 
 func TestUnsupportedSettingsAreUnavailable(t *testing.T) {
+	tier.Long(t, tier.Console)
 	unknown := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(unknown.Close)
 	s := before(t, unknown.URL)

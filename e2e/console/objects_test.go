@@ -115,6 +115,7 @@ func (b *browser) drop(files ...string) {
 
 // TestBucketsAreNamedToThoseWhoMaySeeThem: also when somebody else has just used the same page.
 func TestBucketsAreNamedToThoseWhoMaySeeThem(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := before(t, versitygw(t))
 	s.object(t, "PUT", "salaries", "", "")
 	s.doorward(t, "user", "create", "alice", "--secret-key-file", s.file(t, password))

@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/embed"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/service"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/frontend"
@@ -119,6 +120,7 @@ func startOldStore(t *testing.T, midnight time.Time) clockedStore {
 }
 
 func TestPagesOfAnOldStore(t *testing.T) {
+	tier.Long(t, tier.Console)
 	year, month, _ := time.Now().UTC().Date()
 	midnight := time.Date(year, month-1, 1, 0, 0, 0, 0, time.UTC) // the beginning of the last month
 	s := startOldStore(t, midnight)
@@ -166,6 +168,7 @@ func TestPagesOfAnOldStore(t *testing.T) {
 }
 
 func TestAccessEndsWhenTheDialogSays(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := startClocked(t, 0)
 	s.doorward(t, "group", "create", "staff")
 	s.doorward(t, "group", "grant", "staff", "--bucket", "docs", "--access", "read")

@@ -4,10 +4,13 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestAnOperatorSeesWhatMatters: buckets that are open, what limits whom, and where one is, in one store with a tenant.
 func TestAnOperatorSeesWhatMatters(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	physics := s.tenant(t, "physics")
 	physics.doorward(t, "user", "create", "ada", "--secret-key-file", s.file(t, password))

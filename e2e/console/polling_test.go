@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/e2e/stage"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // seeAfterPolling lets the page's timers run until a text appears.
@@ -17,6 +18,7 @@ func (b *browser) seeAfterPolling(pattern string) {
 }
 
 func TestAnOpenClusterPageShowsFailures(t *testing.T) {
+	tier.Long(t, tier.Console)
 	t.Parallel()
 	binary, err := filepath.Abs("../../bin/doorward")
 	if err != nil {
@@ -54,6 +56,7 @@ func TestAnOpenClusterPageShowsFailures(t *testing.T) {
 }
 
 func TestAnOpenListOfAccessRequestsFollowsOtherClients(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	s.doorward(t, "user", "create", "eve", "--secret-key-file", s.file(t, password))
 	b := open(t, s.Endpoint)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -36,6 +37,7 @@ func wantAtGateway(t *testing.T, want bool, keys ...store) {
 }
 
 func TestQuarantine(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := startBuiltIn(t)
 	s.doorward(t, "activity", "enable")
 	s.send(t, "PUT", "data", "", "")
@@ -110,6 +112,7 @@ func waitForLog(t *testing.T, s, by store, flags ...string) {
 }
 
 func TestQuarantineOfATenantsKeys(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := startBuiltIn(t)
 	s.doorward(t, "activity", "enable")
 	root := s.as(t, s.doorward(t, "account", "create", "physics", "-o", "json"))

@@ -3,10 +3,13 @@ package console
 import (
 	"net/http"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestAccessIsAskedFor has somebody ask for what was refused, and somebody else agree who is named for the folder.
 func TestAccessIsAskedFor(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := before(t, versitygw(t))
 	s.object(t, "PUT", "photos", "", "")
 	s.object(t, "PUT", "photos/2026/cat.txt", "", "x")

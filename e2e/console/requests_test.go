@@ -3,9 +3,12 @@ package console
 import (
 	"os"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestRequestsShowWhoDeletedAFile(t *testing.T) {
+	tier.Long(t, tier.Console)
 	dir, err := os.MkdirTemp("", "s3") // t.TempDir is too long for the path of a socket
 	if err != nil {
 		t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -40,6 +41,7 @@ func (s store) grantRead(t *testing.T, user, bucket string, flags ...string) {
 
 // TestDialogsDoWhatTheirSentencesSay compares each sentence with the gateway's responses.
 func TestDialogsDoWhatTheirSentencesSay(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s, b := startDocs(t, "ida", "max", "eve")
 	ida, max, eve, anyone := s.asUser("ida"), s.asUser("max"), s.asUser("eve"), store{Gateway: s.Gateway}
 
@@ -134,6 +136,7 @@ func TestDialogsDoWhatTheirSentencesSay(t *testing.T) {
 }
 
 func TestBucketNamesAreLookedUp(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s, b := startDocs(t, "ida", "eve")
 	ida := s.asUser("ida")
 

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -21,6 +22,7 @@ func TestSignOutRevokesTheSessionOfAnOrdinaryUser(t *testing.T) {
 }
 
 func TestAFailedSignOutShowsHowLongTheSessionStaysValid(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	b := open(t, s.Endpoint)
 	for name, fetch := range map[string]string{
@@ -55,6 +57,7 @@ func TestAFailedSignOutShowsHowLongTheSessionStaysValid(t *testing.T) {
 }
 
 func TestSignOutOfARevokedSessionShowsNoWarning(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	b := open(t, s.Endpoint)
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -298,6 +299,7 @@ func TestNoChangeIsLost(t *testing.T) {
 
 // TestPartialPermissionsLoseNoData: what somebody may change and not read, or create and not complete, is told.
 func TestPartialPermissionsLoseNoData(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	s.doorward(t, "policy", "create", "clerk", "--document", s.file(t, `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":["iam:GetUser","iam:PutUserPolicy","iam:CreateGroup","iam:ListGroups","iam:ListPolicies"],"Resource":"*"}}`))
 	s.doorward(t, "user", "create", "clerk", "--secret-key-file", s.file(t, password), "--policy", "clerk")
@@ -449,6 +451,7 @@ func TestNoObjectIsLost(t *testing.T) {
 
 // TestANewSecretKeyIsNotLostWithItsAnswer has the store disappear once it has changed the secret key.
 func TestANewSecretKeyIsNotLostWithItsAnswer(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	s.doorward(t, "user", "create", "alice", "--secret-key-file", s.file(t, password))
 	s.doorward(t, "user", "attach", "alice", "self-service")

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // hold has the page wait for the answers of calls to a path, which the store has carried out, until release.
@@ -30,6 +32,7 @@ func (b *browser) abandon() {
 
 // TestASlowAnswerIsNotLost closes dialogs while the store is at work, and goes on elsewhere.
 func TestASlowAnswerIsNotLost(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	s.tenant(t, "physics")
 	s.doorward(t, "user", "create", "alice")

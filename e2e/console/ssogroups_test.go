@@ -1,8 +1,13 @@
 package console
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
+)
 
 func TestAnSSOUserSeesTheBucketsOfAllHerGroups(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := startBuiltIn(t)
 	idp, b := startMockOIDC(t), open(t, s.Endpoint)
 	through := func(button string) {

@@ -8,10 +8,12 @@ import (
 
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
 func TestTheConsoleOfStandaloneUploadsAtLocalhost(t *testing.T) {
+	tier.Long(t, tier.Console)
 	t.Parallel()
 	addresses, err := freeport.Addresses(2)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // strictSite is a node and a gateway with TLS, in front of versitygw.
@@ -118,6 +119,7 @@ func (s *strictSite) harden() {
 }
 
 func TestADaysWorkOnAStrictSite(t *testing.T) {
+	tier.Long(t, tier.Console)
 	t.Parallel()
 	s := startStrictSite(t)
 	b := open(t, "https://"+s.api, "--ignore-certificate-errors")
@@ -199,6 +201,7 @@ func TestADaysWorkOnAStrictSite(t *testing.T) {
 }
 
 func TestAnUploadWarnsIfTheListingNeedsAnotherAddress(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := before(t, versitygw(t))
 	s.object(t, "PUT", "inbox", "", "")
 	s.putFiles(t, "inbox/a.txt", "first")

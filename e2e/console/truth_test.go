@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // part is a part of a test that goes on with the same store and browser.
@@ -55,6 +57,7 @@ func (b *browser) revealed(s store) store {
 
 // TestPagesMatchTheStore holds what pages say against what the store has, and that nothing is lost by a slip.
 func TestPagesMatchTheStore(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	physics, chemistry := s.tenant(t, "physics"), s.tenant(t, "chemistry")
 	physics.doorward(t, "user", "create", "carol", "--secret-key-file", s.file(t, password))
@@ -208,6 +211,7 @@ func TestPagesMatchTheStore(t *testing.T) {
 
 // TestUsersHelpThemselves: they see why their requests are refused, without a permission.
 func TestUsersHelpThemselves(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	for _, name := range []string{"alice", "bob"} {
 		s.doorward(t, "user", "create", name, "--secret-key-file", s.file(t, password))

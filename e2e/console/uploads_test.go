@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -90,6 +91,7 @@ func wantDownload(t *testing.T, dir, content string) {
 }
 
 func TestThePageWorksDuringAnUpload(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := startSlowSite(t)
 	downloads := t.TempDir()
 	b := open(t, s.Endpoint)

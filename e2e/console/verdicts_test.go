@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // wantListed waits until the page's tables contain the wanted texts, and then checks that they contain no unwanted text.
@@ -37,6 +39,7 @@ func (b *browser) exportedColumn(name string) (cells []string) {
 
 // TestListsAndChecksAgreeWithTheGateway has users with whole, folder, expiring, unused and only public access.
 func TestListsAndChecksAgreeWithTheGateway(t *testing.T) {
+	tier.Long(t, tier.Console)
 	users := []string{"whole", "folder", "temporary", "outsider"}
 	s, b := startDocs(t, users...)
 	s.doorward(t, "activity", "enable")
@@ -125,6 +128,7 @@ func TestListsAndChecksAgreeWithTheGateway(t *testing.T) {
 }
 
 func TestChangesNameAccountsAndUndoWholeRequests(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	physics := s.tenant(t, "physics")
 	physics.doorward(t, "user", "create", "carol")

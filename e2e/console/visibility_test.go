@@ -1,8 +1,13 @@
 package console
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
+)
 
 func TestTheButtonsOfADialogDoNotHideItsError(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t)
 	b := open(t, s.Endpoint)
 	b.ask("Emulation.setDeviceMetricsOverride", map[string]any{"width": 1366, "height": 650, "deviceScaleFactor": 1, "mobile": false})
@@ -26,6 +31,7 @@ func TestTheButtonsOfADialogDoNotHideItsError(t *testing.T) {
 }
 
 func TestLinksInTheTextOfATableAreUnderlined(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := start(t, "--s3", "--sample", "--gateway", reserveAddress(t))
 	s.doorward(t, "group", "create", "staff")
 	s.doorward(t, "group", "attach", "staff", "readonly")

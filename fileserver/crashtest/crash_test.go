@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/fileserver/internal/servertest"
+	"github.com/doorward/doorward/fileserver/internal/tier"
 )
 
 var must = servertest.Must
@@ -38,6 +39,13 @@ var setups = []setup{
 	{name: "private without extended attributes on two ext4", fileSystem: "ext4", hasTwoDisks: true, hasAttributeFiles: true},
 	{name: "shared on XFS", fileSystem: "xfs", isShared: true},
 	{name: "shared on two ext4", fileSystem: "ext4", isShared: true, hasTwoDisks: true},
+}
+
+// selectTier runs each mode on one disk in CI, and the other setups in the suite files.
+func (s setup) selectTier(t *testing.T) {
+	if s.hasTwoDisks || s.hasAttributeFiles {
+		tier.Long(t, tier.Files)
+	}
 }
 
 // cut is the moment and the kind of a power failure.
@@ -63,6 +71,7 @@ func TestAcknowledgedChangesSurvive(t *testing.T) {
 	must(t, err)
 	for _, s := range setups {
 		t.Run(s.name, func(t *testing.T) {
+			s.selectTier(t)
 			t.Parallel()
 			if err := newHost(t, s, seed, "").play(); err != nil {
 				t.Errorf("DOORWARD_SEED=%d: %v", seed, err)

@@ -36,6 +36,7 @@ func forEachVersionSetup(t *testing.T, test func(*testing.T, *host, *worker)) {
 		{name: "two XFS", fileSystem: "xfs", hasTwoDisks: true},
 	} {
 		t.Run(s.name, func(t *testing.T) {
+			s.selectTier(t)
 			t.Parallel()
 			h := newHost(t, s, 1, "")
 			test(t, h, h.workers[1])
