@@ -39,12 +39,16 @@ func (c *Call) mayRepeatRevocation() bool {
 	return c.writes && !c.RevokesNothing && c.Caller.ARN != "" && c.View != nil
 }
 
+// finalIndex returns the index from which the call's change is complete. An earlier attempt, another call or the leader may have
+// committed its follow-up steps.
+func (c *Call) finalIndex() iam.Index { return max(c.Index, c.settledAt) }
+
 // reportChange sets the response headers of a call that changed something, or found that there was nothing left to change.
 func (c *Call) reportChange(header http.Header) {
 	switch {
 	case c.Index != 0:
 		if c.needsFence {
-			c.fence(header, c.Index)
+			c.fence(header, c.finalIndex())
 		}
 		header.Set("X-Doorward-Index", fmt.Sprint(c.ResponseIndex()))
 	case c.mayRepeatRevocation():

@@ -17,6 +17,7 @@ func (c *Call) FollowUp(steps ...settle.Step) error {
 	}
 	defer func(basis guard.Basis, touched int, token string) {
 		c.Basis, c.Touched, c.Token = basis, touched, token
+		c.settledAt = c.View.Index()
 	}(c.Basis, c.Touched, c.Token)
 	c.Basis, c.Token = guard.FollowUp, "" // no deduplication: a retry computes the remaining steps from the state
 	return c.Node.runSteps(steps, func(step settle.Step) error {
