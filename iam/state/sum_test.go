@@ -249,7 +249,9 @@ func checkIndexes(t *rapid.T, v *View) {
 				must(t, contains(v.MembersOf(c.User.Account, g), c.User), "MembersOf(%s) lacks %s", g, c.User.Name)
 			}
 			checkUses(t, v, c.User.Ref(), c.User.Attached, c.User.Boundary)
-			uses += len(c.User.Attached)
+			found, _ := v.UserWithID(c.User.Account, c.User.ID)
+			must(t, found != nil && found.ID == c.User.ID, "UserWithID(%s) is %v", c.User.ID, found)
+			uses += len(c.User.Attached) + 1
 			bounds += min(1, len(c.User.Boundary))
 		case c.Group != nil:
 			checkUses(t, v, c.Group.Ref(), c.Group.Attached, "")
