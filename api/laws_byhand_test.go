@@ -502,7 +502,7 @@ func (m *handwork) accessKey(was, is *iam.AccessKey) {
 	case was == nil || !slices.Equal(was.Secret, is.Secret):
 		m.call("PUT", "/v1/users/"+user+"/secret-key", `{"secret_key":"Made-By-Hand-1"}`)
 	default:
-		changedFields(m, was, is, "Status Expires EnabledBy Created Ancestry Lineage")
+		changedFields(m, was, is, "Status Expires EnabledBy Created Ancestry Lineage SecretIndex")
 		m.call("UpdateAccessKey", "UserName", user, "AccessKeyId", string(is.ID), "Status", is.Status.String())
 	}
 }

@@ -111,7 +111,7 @@ type recordChange struct {
 // records itself as the call that has enabled a key or disabled a user.
 var ignoredByUndo = cmp.Options{
 	cmpopts.IgnoreFields(iam.Policy{}, "Updated", "Next"),
-	cmpopts.IgnoreFields(iam.AccessKey{}, "EnabledBy"),
+	cmpopts.IgnoreFields(iam.AccessKey{}, "EnabledBy", "SecretIndex"),
 	cmpopts.IgnoreFields(iam.User{}, "DisabledByCall", "DisabledBySource"),
 	cmpopts.EquateEmpty(),
 }

@@ -41,7 +41,8 @@ func TestSessionsEndWhoseBeginningIsForgotten(t *testing.T) {
 		made := p.mustJSON(key, "POST", "/v1/service-accounts", `{}`)
 		service := credentials{id: made["access_key_id"].(string), secret: made["secret_access_key"].(string)}
 		role := begin(key, service)
-		p.propose(iam.DeleteServiceAccount{ServiceAccount: iam.Ref{Account: account, Kind: iam.KindServiceAccount, Name: service.id}}) // without its follow-up
+		deletion := iam.DeleteServiceAccount{ServiceAccount: iam.Ref{Account: account, Kind: iam.KindServiceAccount, Name: service.id}}
+		p.propose(iam.Guarded{Command: deletion, Spared: []iam.AccessKeyID{iam.AccessKeyID(service.id)}}) // as after a crash at level 19
 		p.world.must(p.root, "DeleteAccessKey", "UserName", "ann", "AccessKeyId", key.id)
 		p.propose(iam.ExpireSessions{Cutoff: iam.At(p.now().Add(20 * time.Minute)), Max: 100})
 		p.world.must(role, "ListUsers")

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
 )
 
 // TestRestoreRefusesWhatDoesNotFit has each record refer to something that is gone, or that somebody else has.
@@ -47,6 +48,17 @@ func TestRestoreRefusesWhatDoesNotFit(t *testing.T) {
 	}
 }
 
+// sumWithoutSecretIndexes is the sum of the hidden fields, without the one that keeps revoked sessions revoked.
+func sumWithoutSecretIndexes(v *state.View) state.Sum {
+	var keys []iam.Change
+	for c := range v.Table(iam.TableAccessKeys) {
+		k := *c.AccessKey
+		k.SecretIndex = 0
+		keys = append(keys, iam.Change{AccessKey: &k})
+	}
+	return v.Apply(v.Index(), keys).SecretSum()
+}
+
 // TestTheHistoryTakesEveryChangeBack restores what each command has changed, and compares the whole state.
 func TestTheHistoryTakesEveryChangeBack(t *testing.T) {
 	s := newSession(t)
@@ -74,7 +86,7 @@ func TestTheHistoryTakesEveryChangeBack(t *testing.T) {
 		iam.DeleteBucket{Name: "photos"},
 		iam.SetTags{On: alice, Set: []iam.Tag{{Key: "a", Value: "b"}}},
 	} {
-		sum, secrets := s.machine.View().Sum(), s.machine.View().SecretSum()
+		sum, secrets := s.machine.View().Sum(), sumWithoutSecretIndexes(s.machine.View())
 		a := s.run(c)
 		if a.Results[0].Err != nil || len(a.History) != 1 {
 			t.Errorf("%T: %v, history %v", c, a.Results[0].Err, a.History)
@@ -89,7 +101,7 @@ func TestTheHistoryTakesEveryChangeBack(t *testing.T) {
 		}
 		if a = s.run(back); a.Results[0].Err != nil {
 			t.Errorf("%T does not go back: %v", c, a.Results[0].Err)
-		} else if s.machine.View().Sum() != sum || s.machine.View().SecretSum() != secrets {
+		} else if s.machine.View().Sum() != sum || sumWithoutSecretIndexes(s.machine.View()) != secrets {
 			t.Errorf("after %T, the state is another one:\n%v", c, a.Changes)
 		}
 	}

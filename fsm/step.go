@@ -13,10 +13,11 @@ import (
 // until all of them are there.
 type step struct {
 	view     *state.View
-	now      iam.Time      // the store's time
-	proposed iam.Time      // by the clock of the node that proposed the command
-	ancestry *iam.Ancestry // of the secrets that the command sets; nil: unknown
-	lineage  *iam.Lineage  // likewise
+	now      iam.Time          // the store's time
+	proposed iam.Time          // by the clock of the node that proposed the command
+	ancestry *iam.Ancestry     // of the secrets that the command sets; nil: unknown
+	lineage  *iam.Lineage      // likewise
+	spared   []iam.AccessKeyID // see [iam.Guarded]
 	changes  []iam.Change
 	count    int    // records that a bulk command touched
 	moved    []move // users and roles, for policies that name them

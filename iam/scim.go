@@ -30,7 +30,7 @@ func (s *SCIM) Equal(other *SCIM) bool {
 
 // DeletedUser is the tombstone of a provisioned user, one for each id by which the identity provider's tokens can name the
 // user. Tokens that were issued before the deletion can stay valid for a long time. Any deleted user also leaves one for each
-// [Holder.Tombstone] of its sessions.
+// [Holder.Tombstone] of its sessions. The first account also has the [SecretID.Tombstone] of each retired secret that still has sessions.
 type DeletedUser struct {
 	Account AccountID
 	Digest  string // of the id, see [DigestOf]

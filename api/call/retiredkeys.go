@@ -10,8 +10,12 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// revokeRetired returns the steps that revoke the sessions of the keys that changes disable, delete or give another secret.
+// revokeRetired returns the steps that revoke the sessions of the keys that changes disable, delete or give another secret. It covers
+// what the state does not show: stores below [iam.SecretIndexLevel], and sessions without an ancestry.
 func (c *Call) revokeRetired(after *state.View, changes []iam.Change) []settle.Step {
+	if c.View.Level() >= iam.SecretIndexLevel && !hasUntracedSessions(c.View) {
+		return nil
+	}
 	var retired []*iam.AccessKey
 	for i := range changes {
 		if was, ok := c.View.AccessKey(changedKey(&changes[i])); ok && c.isRetired(was, after) {
@@ -22,6 +26,13 @@ func (c *Call) revokeRetired(after *state.View, changes []iam.Change) []settle.S
 		return nil
 	}
 	return []settle.Step{settle.RevokeStartedBy(c.View, retired)}
+}
+
+func hasUntracedSessions(v *state.View) bool {
+	for range v.SessionsHeldBy([]string{""}) {
+		return true
+	}
+	return false
 }
 
 // changedKey returns the ID of the access key or service account that a change writes or deletes, or "".

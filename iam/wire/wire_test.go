@@ -83,7 +83,7 @@ func levelOfField(of reflect.Type, f reflect.StructField) uint16 {
 // encodedByHand are the levels of the fields that have neither a declaration nor a tag.
 var encodedByHand = map[string]uint16{
 	"Use.API": 6, "Quotas.TotalKeys": 8, "Quotas.TotalServiceAccounts": 8, "Guarded.Seen": 10, "Guarded.By": 10, "History.Forked": 12,
-	"Guarded.Ancestry": 13, "Guarded.Lineage": 14, "Guarded.Leaked": 14,
+	"Guarded.Ancestry": 13, "Guarded.Lineage": 14, "Guarded.Leaked": 14, "Guarded.Spared": 20,
 }
 
 func fill(v reflect.Value, n *int) {

@@ -1,0 +1,54 @@
+package call
+
+import (
+	"slices"
+
+	"github.com/doorward/doorward/api/ancestry"
+	"github.com/doorward/doorward/api/settle"
+	"github.com/doorward/doorward/authz"
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
+)
+
+// checkSecrets adds to a command's result which keys keep their sessions, and the steps that revoke the sessions of the others.
+func (c *Call) checkSecrets(checked *checkResult, after *state.View) {
+	var accounts []iam.AccountID
+	for i := range checked.changes {
+		if was, ok := c.View.AccessKey(changedKey(&checked.changes[i])); ok && !slices.Contains(accounts, was.Owner.Account) {
+			accounts = append(accounts, was.Owner.Account)
+			checked.implied = append(checked.implied, settle.RevokeRetired(was.Owner.Account))
+		}
+	}
+	spared := c.findSpared(after, checked.changes)
+	if c.View.Level() >= iam.SecretIndexLevel {
+		checked.spared = spared
+	} else if len(spared) > 0 { // at the next level, the command would revoke their sessions
+		checked.preconditions = append(checked.preconditions, authz.Record{Table: iam.TableLevels})
+	}
+}
+
+// findSpared returns the keys for [iam.Guarded.Spared].
+func (c *Call) findSpared(after *state.View, changes []iam.Change) (ids []iam.AccessKeyID) {
+	for was := range c.removedSecrets(after, changes) {
+		switch is := ancestry.FindKey(after, ancestry.AsIssuer(c.View, was)); {
+		case is == nil && c.KeepsSessions && !was.Password:
+			ids = append(ids, was.ID)
+		case is != nil && c.haveSameSecret(was, is):
+			ids = append(ids, was.ID, is.ID)
+		}
+	}
+	return slices.Compact(ids)
+}
+
+// FinishRevocations revokes the sessions that an interrupted or concurrent call has left of the account's retired secrets, and of
+// the given disabled users. A call that can repeat a revocation without a command needs it.
+func (c *Call) FinishRevocations(disabled ...iam.Ref) error {
+	defer c.RenewTimeout()()
+	steps := []settle.Step{settle.RevokeRetired(c.Caller.Account)}
+	if len(disabled) > 0 {
+		steps = append(steps, settle.RejectedOf(c.Node.Store.View(), disabled))
+	}
+	err := c.Node.Run(c.Context, steps...)
+	c.settledAt = c.Node.Store.View().Index()
+	return err
+}
