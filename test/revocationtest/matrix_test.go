@@ -54,6 +54,11 @@ type row struct {
 	end         func(p *person)
 }
 
+// isLeftToLeader reports whether a periodic job ends the access. All other calls take effect at once.
+func (r *row) isLeftToLeader() bool {
+	return r.call == "" || strings.HasSuffix(r.call, "Policy") || strings.HasSuffix(r.call, "Provider")
+}
+
 var rows = []row{
 	{"local SSO LDAP", "nothing happens", "", "", func(*person) {}},
 	{"local", "a temporary grant expires", "", everything, func(p *person) { p.pass(grant) }},
@@ -128,6 +133,41 @@ var rows = []row{
 	{"local", "a renamed user gets a new secret", "PUT /v1/users/{name}/secret-key", ofSource, func(p *person) {
 		p.query(p.admin, "UpdateUser", "UserName", p.name, "NewUserName", "new-"+p.name)
 		p.setSecret("new-"+p.name, "Second-Secret-2")
+	}},
+	{"local", "a renamed user's key is disabled", "UpdateAccessKey", ofSource, func(p *person) {
+		p.rename("new-" + p.name)
+		p.query(p.admin, "UpdateAccessKey", "UserName", p.name, "AccessKeyId", p.name, "Status", "Inactive")
+	}},
+	{"local", "a renamed user's secret is removed", "DELETE /v1/users/{name}/secret-key", ofSource, func(p *person) {
+		p.rename("new-" + p.name)
+		p.v1(p.admin, "DELETE /v1/users/"+p.name+"/secret-key", "")
+	}},
+	{"local", "the new name is a key of another account", "UpdateUser", "src", func(p *person) { p.rename(p.partner.createUser("bob", reader).id) }},
+	{"local", "the rename is undone", "POST /v1/undo", "", func(p *person) { p.undo(p.admin, p.rename("new-"+p.name)) }},
+	{"local", "a new secret is undone", "POST /v1/undo", "S T F R X SR SX RR", func(p *person) {
+		change := p.v1(p.admin, "PUT /v1/users/"+p.name+"/secret-key", `{"secret_key":"Second-Secret-2"}`)
+		p.has["R"] = p.assume(credential{id: p.name, secret: "Second-Secret-2"})
+		p.undoAndEnable(change)
+	}},
+	{"local", "the same secret is undone", "POST /v1/undo", "", func(p *person) {
+		p.undoAndEnable(p.v1(p.admin, "PUT /v1/users/"+p.name+"/secret-key", `{"secret_key":"First-Secret-1"}`))
+	}},
+	{"local", "an import sets a new secret", "POST /v1/import", ofSource, func(p *person) { p.importUser(`"secret_key":"Second-Secret-2"`) }},
+	{"local", "an import disables the user", "POST /v1/import", everything, func(p *person) { p.importUser(`"disabled":true`) }},
+	{"local", "the enabling of the user is undone", "POST /v1/undo", everything, func(p *person) {
+		p.setStatus(p.name, "Inactive")
+		enabling := p.v1(p.admin, "PATCH /v1/users/"+p.name, `{"status":"Active"}`)
+		p.has["R"] = p.assume(p.has["src"])
+		p.undo(p.admin, enabling)
+	}},
+	{"local", "an import disables a key", "POST /v1/import", "K KR", func(p *person) {
+		p.importUser(fmt.Sprintf(`"access_keys":[{"access_key_id":%q,"secret_access_key":%q,"disabled":true}]`, p.has["K"].id, p.has["K"].secret))
+	}},
+	{"local", "the service account gets the same secret", "PATCH /v1/service-accounts/{key}", "", func(p *person) {
+		p.v1(p.has["src"], "PATCH /v1/service-accounts/"+p.has["A"].id, fmt.Sprintf(`{"secret_access_key":%q}`, p.has["A"].secret))
+	}},
+	{"local", "the service account gets a new secret", "PATCH /v1/service-accounts/{key}", "A AS AR", func(p *person) {
+		p.v1(p.has["src"], "PATCH /v1/service-accounts/"+p.has["A"].id, `{"secret_access_key":"Second-Secret-2"}`)
 	}},
 	{"local", "the key of the next user with the former name is disabled", "", "src", func(p *person) {
 		p.query(p.admin, "UpdateUser", "UserName", p.name, "NewUserName", "new-"+p.name)
@@ -230,12 +270,36 @@ func (p *person) findDead(kind string) (dead []string) {
 	return dead
 }
 
+// wantDead fails the test unless exactly the row's columns are dead.
+func (p *person) wantDead(kind string, r *row) (want []string) {
+	p.t.Helper()
+	want = slices.DeleteFunc(strings.Fields(columns[kind]), func(path string) bool { return !slices.Contains(strings.Fields(r.dead), path) })
+	if dead := p.findDead(kind); !slices.Equal(dead, want) {
+		p.t.Errorf("dead: %v, want %v", dead, want)
+	}
+	return want
+}
+
 // commitAlone applies a command without the API's follow-up steps.
 func (p *person) commitAlone(cmd iam.Command) { (&mapped{tenant: p.tenant}).mustCommit(cmd) }
 
 func (p *person) disableAndEnable() {
 	p.setStatus(p.name, "Inactive")
 	p.setStatus(p.name, "Active")
+}
+
+func (p *person) rename(name string) response {
+	call := p.query(p.admin, "UpdateUser", "UserName", p.name, "NewUserName", name)
+	p.name = name
+	return call
+}
+
+func (p *person) undoAndEnable(call response) {
+	p.v1(p.admin, "POST /v1/undo", fmt.Sprintf(`{"changes":[%q],"enable_secrets":true}`, call.request))
+}
+
+func (p *person) importUser(fields string) {
+	p.v1(p.admin, "POST /v1/import", fmt.Sprintf(`{"format":"doorward/1","adopt":["*"],"users":[{"name":%q,%s}]}`, p.name, fields))
 }
 
 func (p *person) revokeSessions() {
@@ -314,14 +378,11 @@ func playMatrix(t *testing.T, s *site, rows []row) {
 				if r.call != "" && !s.called[r.call] {
 					t.Errorf("the row does not call %s", r.call)
 				}
-				if r.call == "" || strings.HasSuffix(r.call, "Policy") || strings.HasSuffix(r.call, "Provider") { // all other calls take effect at once
+				if r.isLeftToLeader() {
 					s.check(s.api.Settle(t.Context()))
 					s.check(p.checkDirectory())
 				}
-				want := slices.DeleteFunc(strings.Fields(columns[kind]), func(path string) bool { return !slices.Contains(strings.Fields(r.dead), path) })
-				if dead := p.findDead(kind); !slices.Equal(dead, want) {
-					t.Errorf("dead: %v, want %v", dead, want)
-				}
+				p.wantDead(kind, &r)
 			})
 		}
 	}
