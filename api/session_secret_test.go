@@ -63,6 +63,10 @@ var keepingCalls = map[string]func(w *secretWorld){
 	"DeleteAccessKey": func(w *secretWorld) {
 		w.must(w.root, "DeleteAccessKey", "UserName", "ann", "AccessKeyId", w.generated.id)
 	},
+	"the undo of DeleteAccessKey": func(w *secretWorld) {
+		w.must(w.root, "DeleteAccessKey", "UserName", "ann", "AccessKeyId", w.generated.id)
+		w.mustUndoEnabled(w.root, w.newest())
+	},
 }
 
 func TestSessionsStayWithTheirSecret(t *testing.T) {
@@ -137,6 +141,17 @@ func TestAKeyThatReturnsAfterACrashHasNoOldSessions(t *testing.T) {
 	later := []credentials{w.startSession(w.generated), w.startSession(w.password)}
 	w.wantSessions(false, w.ofGenerated, w.ofPassword)
 	w.wantSessions(true, later...)
+}
+
+func TestAKeyThatIsRestoredAfterACrashHasNoOldSessions(t *testing.T) {
+	t.Parallel()
+	w := newSecretWorld(t, iam.SecretIndexLevel)
+	k, _ := w.store.View().AccessKey(iam.AccessKeyID(w.generated.id))
+	w.deleteWithoutFollowUp(w.generated)
+	w.propose(iam.Restore{Records: []iam.Restored{{Change: iam.Change{AccessKey: k}, Owner: w.idOf("ann")}}})
+	later := w.startSession(w.generated)
+	w.wantSessions(false, w.ofGenerated)
+	w.wantSessions(true, later)
 }
 
 func TestATombstoneLastsAsLongAsItsSessions(t *testing.T) {

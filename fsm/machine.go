@@ -190,7 +190,7 @@ func attempt(next *state.Builder, now iam.Time, e *iam.Envelope, r *iam.Result) 
 		return step{}, nil
 	}
 	s.changed = append(s.listChanged(c), s.forgotten...)
-	retired := s.retireSecrets(r.Index)
+	retired := s.retireSecrets(c, r.Index)
 	s.commit(next, e)
 	s.updateTombstones(next, retired)
 	r.Count = s.count

@@ -10,7 +10,7 @@ import (
 
 // retireSecrets sets [iam.AccessKey.SecretIndex] in the keys that a command writes, and returns the secrets that the command retires.
 // It must be called before the changes are applied.
-func (s *step) retireSecrets(index iam.Index) (retired []iam.SecretID) {
+func (s *step) retireSecrets(c iam.Command, index iam.Index) (retired []iam.SecretID) {
 	if s.view.Level() < iam.SecretIndexLevel {
 		return nil
 	}
@@ -22,7 +22,7 @@ func (s *step) retireSecrets(index iam.Index) (retired []iam.SecretID) {
 			s.setSecretIndex(is, index)
 		case was != nil:
 			s.setSecretIndex(is, was.SecretIndex)
-		case is != nil && !slices.Contains(s.spared, is.ID): // a moved key has its index already
+		case is != nil && !s.keepsIndex(c, is):
 			s.setSecretIndex(is, index)
 		}
 	}
@@ -35,6 +35,15 @@ func (s *step) keepsSessions(was, is *iam.AccessKey) bool {
 		return false
 	}
 	return is != nil && bytes.Equal(was.Secret, is.Secret) || slices.Contains(s.spared, was.ID)
+}
+
+// keepsIndex reports whether a key with a new ID continues an earlier key, whose index it has: the key moves with the name of its
+// user, or is restored after a deletion that has left its sessions.
+func (s *step) keepsIndex(c iam.Command, k *iam.AccessKey) bool {
+	if _, isRestore := unwrap(c).(iam.Restore); isRestore && !s.view.IsRetired(secretOf(s.userOf(k), k)) {
+		return true
+	}
+	return slices.Contains(s.spared, k.ID)
 }
 
 // setSecretIndex changes a key that the step has written. k may be nil.
