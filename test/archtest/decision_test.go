@@ -31,6 +31,7 @@ var readForOtherPurposes = map[string]string{
 	"AccessKey.LastUsed":    "a sidecar reports a key's use once a day",
 	"AccessKey.Lineage":     "a call copies it into the keys that it issues",
 	"AccessKey.Quarantined": "it only classifies or rejects a change of the key's status, which has its own effect",
+	"AccessKey.SecretIndex": "the state machine derives it from changes of the secret and the status, which have their own effects",
 	"Account.Name":          "the URL of the sign-in page has it",
 	"Authority.Fingerprint": "a sidecar lists the authorities for its owner",
 	"Enrolment.Kind":        "likewise, the removed nodes",
