@@ -130,6 +130,40 @@ func TestAnotherUserCannotRevokeSessionsWithTheIDOfADeletedKey(t *testing.T) {
 	w.wantSessions(true, w.ofGenerated)
 }
 
+// DeleteAccessKey leaves the sessions. The leader does not run here, so the calls must revoke them.
+func TestAKeyThatHasReturnedRevokesItsEarlierSessions(t *testing.T) {
+	t.Parallel()
+	importKey := func(w *secretWorld) {
+		w.mustJSON(w.root, "POST", "/v1/users/ann/access-keys", fmt.Sprintf(`{"access_key_id":%q,"secret_access_key":%q}`, w.generated.id, w.generated.secret))
+	}
+	disable := func(w *secretWorld) {
+		w.must(w.root, "UpdateAccessKey", "UserName", "ann", "AccessKeyId", w.generated.id, "Status", "Inactive")
+	}
+	undo := func(w *secretWorld) {
+		w.mustJSON(w.root, "POST", "/v1/undo", fmt.Sprintf(`{"changes":["%v"]}`, w.newest()))
+	}
+	remove := func(w *secretWorld) {
+		w.mustJSON(w.root, "DELETE", "/v1/access-keys/"+w.generated.id+"?UserName=ann", "")
+	}
+	for name, steps := range map[string][]func(*secretWorld){
+		"restored as disabled, and disabled": {undo, disable},
+		"imported, and disabled":             {importKey, disable},
+		"imported, and deleted":              {importKey, remove},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newSecretWorld(t, iam.SecretIndexLevel)
+			keepingCalls["DeleteAccessKey"](w)
+			for _, step := range steps {
+				step(w)
+			}
+			if _, exists := w.store.View().Session(iam.AccessKeyID(w.ofGenerated.id)); exists {
+				t.Error("the session still exists")
+			}
+			w.wantSessions(true, w.ofPassword)
+		})
+	}
+}
+
 func TestAKeyThatReturnsAfterACrashHasNoOldSessions(t *testing.T) {
 	t.Parallel()
 	w := newSecretWorld(t, iam.SecretIndexLevel)

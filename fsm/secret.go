@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 
 	"github.com/doorward/doorward/iam"
@@ -75,31 +76,43 @@ func (s *step) updateTombstones(next *state.Builder, retired []iam.SecretID) {
 	}
 	v, added := next.Peek(), len(s.changes)
 	stored := v.RetiredSecrets()
-	hasSessions := findWithSessions(v, slices.Concat(stored, retired))
+	needed := findNeededTombstones(v, stored, retired)
 	for _, id := range stored {
-		if !hasSessions[id] {
+		if !needed[id.Tombstone()] {
 			s.delete(iam.TableDeletedUsers, v.Store().Account, id.Tombstone())
 		}
+		delete(needed, id.Tombstone())
 	}
-	for _, id := range retired {
-		if hasSessions[id] {
-			s.put(iam.Change{DeletedUser: &iam.DeletedUser{Account: v.Store().Account, Digest: id.Tombstone(), Deleted: s.now}})
-		}
+	for _, tombstone := range slices.Sorted(maps.Keys(needed)) {
+		s.put(iam.Change{DeletedUser: &iam.DeletedUser{Account: v.Store().Account, Digest: tombstone, Deleted: s.now}})
 	}
 	next.Add(s.changes[added:])
 }
 
-// findWithSessions reports for each secret whether it has sessions.
-func findWithSessions(v *state.View, secrets []iam.SecretID) map[iam.SecretID]bool {
-	hasSessions := map[iam.SecretID]bool{}
-	for _, id := range secrets {
-		hasSessions[id] = false
+// findNeededTombstones returns the tombstones of the secrets that have sessions. A retired secret stands for all secrets of its key,
+// because a key that was imported again can have sessions from before its deletion.
+func findNeededTombstones(v *state.View, stored, retired []iam.SecretID) map[string]bool {
+	isStored, isOfRetiredKey := map[iam.SecretID]bool{}, map[iam.SecretID]bool{}
+	for _, id := range stored {
+		isStored[id] = true
 	}
-	for session := range v.SessionsHeldBy(iam.HoldersOf(secrets)) {
-		id := session.SecretID()
-		if _, isWanted := hasSessions[id]; isWanted {
+	for _, id := range retired {
+		isOfRetiredKey[withoutIndex(id)] = true
+	}
+	hasSessions := map[iam.SecretID]bool{}
+	for session := range v.SessionsHeldBy(iam.HoldersOf(slices.Concat(stored, retired))) {
+		if id := session.SecretID(); isStored[id] || isOfRetiredKey[withoutIndex(id)] {
 			hasSessions[id] = true
 		}
 	}
-	return hasSessions
+	needed := map[string]bool{}
+	for id := range hasSessions {
+		needed[id.Tombstone()] = true
+	}
+	return needed
+}
+
+func withoutIndex(id iam.SecretID) iam.SecretID {
+	id.Index = 0
+	return id
 }

@@ -1,6 +1,7 @@
 package call
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/doorward/doorward/api/ancestry"
@@ -12,12 +13,21 @@ import (
 
 // checkSecrets adds to a command's result which keys keep their sessions, and the steps that revoke the sessions of the others.
 func (c *Call) checkSecrets(checked *checkResult, after *state.View) {
-	var accounts []iam.AccountID
+	disabled := map[iam.AccountID][]iam.SecretID{} // has each account with a changed key
 	for i := range checked.changes {
-		if was, ok := c.View.AccessKey(changedKey(&checked.changes[i])); ok && !slices.Contains(accounts, was.Owner.Account) {
-			accounts = append(accounts, was.Owner.Account)
-			checked.implied = append(checked.implied, settle.RevokeRetired(was.Owner.Account))
+		was, ok := c.View.AccessKey(changedKey(&checked.changes[i]))
+		if !ok {
+			continue
 		}
+		account := was.Owner.Account
+		secrets := disabled[account]
+		if is, ok := after.AccessKey(was.ID); ok && ancestry.IsDisabled(after, is) {
+			secrets = append(secrets, iam.SecretID{Account: account, User: ancestry.HolderOfOwner(after, is.Owner).User})
+		}
+		disabled[account] = secrets
+	}
+	for _, account := range slices.Sorted(maps.Keys(disabled)) {
+		checked.implied = append(checked.implied, settle.RevokeRetired(account, disabled[account]...))
 	}
 	spared := c.findSpared(after, checked.changes)
 	if c.View.Level() >= iam.SecretIndexLevel {
