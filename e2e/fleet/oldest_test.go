@@ -10,13 +10,14 @@ import (
 
 	api "github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
 )
 
 // The oldest data is far below iam.MinimumLevel. In each test, the first program that opens it is the one under test.
 
-// checkNodeAcceptsChanges also checks that the node has all records of the archive, and the level of this build.
+// checkNodeAcceptsChanges also checks that the node has all records of the archive, and at least the level of the previous release.
 func (s *filled) checkNodeAcceptsChanges(node int, before *state.View) {
 	s.t.Helper()
 	_, err := s.Doorward(s.t.Context(), node, "status", "--ready", "--wait", "60s")
@@ -25,10 +26,22 @@ func (s *filled) checkNodeAcceptsChanges(node int, before *state.View) {
 	s.must(err)
 	after, err := s.snapshot(node)
 	s.must(err)
-	if level := after.View.Level(); level != wire.FeatureLevel {
+	if level := after.View.Level(); level < iam.MinimumLevel {
 		s.t.Errorf("the cluster version is %d", level)
 	}
 	checkRecordsRetained(s.t, before, after.View)
+}
+
+// awaitNewestLevel waits for the level of this build, which needs all members.
+func (s *filled) awaitNewestLevel() {
+	s.t.Helper()
+	until(s.t, func() error {
+		now, err := s.snapshot(0)
+		if err == nil && now.View.Level() != wire.FeatureLevel {
+			err = fmt.Errorf("the cluster version is %d", now.View.Level())
+		}
+		return err
+	})
 }
 
 // checkNewHistory checks that the store supersedes the one of the archive, which needs the time at which it began.
@@ -40,6 +53,7 @@ func (s *filled) checkNewHistory(action string) {
 		s.t.Error("the store has not recorded when it began")
 	}
 	until(s.t, func() error { return s.findAuditRecord(action) })
+	s.awaitNewestLevel()
 }
 
 func (s *filled) findAuditRecord(action string) error {
@@ -56,6 +70,7 @@ func TestOldestDataAcceptsChangesWhileAMemberIsDown(t *testing.T) {
 	s.checkNodeAcceptsChanges(0, before)
 	s.startNodes(2)
 	s.checkNodeAcceptsChanges(2, before)
+	s.awaitNewestLevel()
 }
 
 func TestOldestDataGetsANewRootKey(t *testing.T) {

@@ -102,10 +102,15 @@ func (s *site) restartNode() {
 func (s *site) commit(commands ...iam.Command) {
 	s.t.Helper()
 	for batch := range slices.Chunk(commands, 500) {
-		result, err := s.node.Propose(s.t.Context(), iam.Envelope{Command: iam.Batch{Commands: batch}, Time: iam.At(s.now())})
-		if err != nil || result.Err != nil {
-			s.t.Fatal(err, result.Err)
-		}
+		s.propose(iam.Batch{Commands: batch})
+	}
+}
+
+func (s *site) propose(command iam.Command) {
+	s.t.Helper()
+	result, err := s.node.Propose(s.t.Context(), iam.Envelope{Command: command, Time: iam.At(s.now())})
+	if err != nil || result.Err != nil {
+		s.t.Fatal(err, result.Err)
 	}
 }
 

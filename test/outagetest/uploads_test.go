@@ -37,6 +37,8 @@ func newUploader(t *testing.T) *uploader {
 		iam.CreatePolicy{Policy: grant}, iam.AttachPolicy{To: u.Ref(), Policy: grant.ARN(), SetExpires: true, Expires: expires},
 		iam.PutBucket{Bucket: iam.Bucket{Name: uploadBucket, Account: tenantID}},
 	)
+	u.changeKeys(iam.Inactive, false, "") // an earlier revocation does not count
+	u.changeKeys(iam.Active, false, "")
 	u.issueSession(&u.session, "ASIAFIRST", expires, u.key)
 	u.issueSession(&u.chained, "ASIASECOND", expires, u.key, u.session)
 	return u
@@ -55,9 +57,10 @@ func (u *uploader) newKey(c *sigv4.Credentials, id iam.AccessKeyID) iam.AccessKe
 
 func (u *uploader) issueSession(c *sigv4.Credentials, id iam.AccessKeyID, expires iam.Time, issuers ...sigv4.Credentials) {
 	key := u.newKey(c, id)
+	first, _ := u.node.View().AccessKey(issuers[0].AccessKeyID)
 	session := iam.Session{
 		Key: id, Secret: key.Secret, Kind: iam.SessionRole, Parent: uploadRole.Ref(), ParentID: uploadRole.ID, Name: "job", Issued: key.Created, Expires: expires,
-		Ancestry: &iam.Ancestry{}, Origin: &iam.Origin{ARN: u.ARN(), ID: u.ID},
+		Ancestry: &iam.Ancestry{}, Origin: &iam.Origin{ARN: u.ARN(), ID: u.ID}, SecretIndex: first.SecretIndex,
 	}
 	for _, issuer := range issuers {
 		session.Issuer = issuer.AccessKeyID
@@ -132,8 +135,11 @@ func (u *uploader) pauseUploads() (all []*pausedRequest) {
 func TestHonestUploadsFinish(t *testing.T) {
 	t.Parallel()
 	for name, meanwhile := range map[string]func(*uploader){
-		"everything expires":       (*uploader).expireAll,
-		"the secrets are replaced": func(u *uploader) { u.changeKeys(0, false, "another secret") },
+		"everything expires": (*uploader).expireAll,
+		"the secrets are replaced": func(u *uploader) {
+			u.expireAll() // a new secret would revoke the sessions
+			u.changeKeys(0, false, "another secret")
+		},
 		"a policy denies everything": func(u *uploader) {
 			deny := iam.InlinePolicy{Name: "deny", Document: strings.Replace(allowsAll, "Allow", "Deny", 1)}
 			u.apply(iam.PutInlinePolicy{On: u.Ref(), Policy: deny}, iam.PutInlinePolicy{On: uploadRole.Ref(), Policy: deny})
@@ -161,8 +167,6 @@ func TestHonestUploadsFinish(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			u := newUploader(t)
-			u.changeKeys(iam.Inactive, false, "") // an earlier revocation does not count
-			u.changeKeys(iam.Active, false, "")
 			all := u.pauseUploads()
 			meanwhile(u)
 			finish(all...)
@@ -209,7 +213,8 @@ func TestRevokedUploadsAreNotStored(t *testing.T) {
 			u.expireAll()
 		}},
 		"a key is deleted, which leaves its sessions valid": {only: "AKIAANN", meanwhile: func(u *uploader) {
-			u.apply(iam.DeleteAccessKey{Owner: u.Ref(), Key: u.key.AccessKeyID})
+			u.propose(iam.Guarded{Command: iam.DeleteAccessKey{Owner: u.Ref(), Key: u.key.AccessKeyID}, Spared: []iam.AccessKeyID{u.key.AccessKeyID}})
+			must(u.t, u.sidecar.Wait(u.t.Context(), u.node.View().Index()))
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
