@@ -114,7 +114,7 @@ func describeUnexpected(rest []byte, kind jsonfault.Kind, isFirst bool) string {
 	r, _ := utf8.DecodeRune(rest)
 	switch {
 	case kind == jsonfault.ControlCharacter:
-		return "a string continues past the end of its line, or contains a tab: is its closing quotation mark missing?"
+		return "a string continues past the end of its line, or contains a tab: add its closing quotation mark, or write \\n or \\t"
 	case bytes.HasPrefix(rest, []byte("```")):
 		return "there is a code fence (```): remove its lines"
 	case r == '<' && isFirst:
