@@ -46,6 +46,7 @@ type Param struct {
 	Min, Max int
 	// length measures a text where that is not the number of its characters.
 	length func(string) int
+	verify func(string) error // a further check of a text, with its own error
 	// Chars reports whether a text holds only what it may; wrong is the refusal, in
 	// which %s is the field. Texts without chars are only measured.
 	Chars func(string) bool
@@ -149,6 +150,11 @@ func (p Param) checkText(f Values) ([]string, error) {
 	}
 	if len(p.Enum) > 0 {
 		return p.checkEnum(value)
+	}
+	if p.verify != nil {
+		if err := p.verify(value); err != nil {
+			return nil, err
+		}
 	}
 	length := utf8.RuneCountInString(value)
 	if p.length != nil {

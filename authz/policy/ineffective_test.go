@@ -247,10 +247,11 @@ func TestANestedClaimCannotRestrictAnAllow(t *testing.T) {
 
 func TestAClaimKeyOfMinIOCannotRestrictAnAllow(t *testing.T) {
 	for condition, isRejected := range map[string]bool{
-		`"StringNotEquals":{"jwt:groups":"guests"}`:         true,
-		`"ForAllValues:StringLike":{"LDAP:groups":"staff"}`: true,
-		`"StringEquals":{"jwt:groups":"staff"}`:             false, // it allows nothing
-		`"StringNotEquals":{"ldap:8443/realm:sub":"a"}`:     false, // a provider's host and port
+		`"StringNotEquals":{"jwt:groups":"guests"}`:                                          true,
+		`"ForAllValues:StringLike":{"LDAP:groups":"staff"}`:                                  true,
+		`"StringEquals":{"jwt:groups":"staff"}`:                                              false, // it allows nothing
+		`"ForAllValues:StringEquals":{"ldap:groups":"staff"},"Null":{"ldap:groups":"false"}`: false, // it allows nothing
+		`"StringNotEquals":{"ldap:8443/realm:sub":"a"}`:                                      false, // a provider's host and port
 	} {
 		got := findIn(t, policy.Identity, `"Effect":"Allow","Action":"s3:GetObject","Resource":"*","Condition":{`+condition+`}`)
 		if len(got) > 0 != isRejected {

@@ -30,7 +30,11 @@ func (l *linter) findImpossibleValues(c *Condition, path string) {
 	slices.Sort(possible)
 	for _, t := range impossible {
 		correction, right := c.correctValue(t.Value)
-		l.warn("value", path, t.Pos, right, "%.200s never has the value %q", c.Key.Value, t.Value)
+		wrong := "%.200s never has the value %q"
+		if c.isOnTag() {
+			wrong = "%.200s is compared with %q, which matches only a tag with the same spaces around its value"
+		}
+		l.warn("value", path, t.Pos, right, wrong, c.Key.Value, t.Value)
 		l.markDead(!l.hasCorrection(possible, "", correction, Covers))
 	}
 }
@@ -39,12 +43,10 @@ func (l *linter) findImpossibleValues(c *Condition, path string) {
 // aws:PrincipalArn, that is only the name of the user or role.
 func (c *Condition) correctValue(value string) (correction, right string) {
 	key, _ := KeyOf(c.Key.Value)
-	_, _, isTag := TagOf(c.Key.Value)
-	isTag = isTag || strings.HasPrefix(strings.ToLower(c.Key.Value), "iam:resourcetag/")
 	_, session, isSession := strings.Cut(value, ":assumed-role/")
 	switch trimmed := strings.Trim(value, " "); {
-	case isTag && trimmed != value && trimmed != "*": // "* " finds the tags that have such a space
-		return trimmed, "remove the spaces around it"
+	case trimmed != value && trimmed != "*" && c.isOnTag(): // "* " finds the tags that have such a space
+		return trimmed, "remove the spaces, or if tags have them, list the value both with and without them"
 	case key == PrincipalARN && isSession:
 		role, _, _ := strings.Cut(session, "/")
 		return role, "a session has the ARN of its role, arn:aws:iam::ACCOUNT:role/NAME"
@@ -56,6 +58,11 @@ func (c *Condition) correctValue(value string) (correction, right string) {
 		return "", ""
 	}
 	return findSimilar(possibleValues[key], value), "use one of " + strings.Join(possibleValues[key], ", ")
+}
+
+func (c *Condition) isOnTag() bool {
+	_, _, isTag := TagOf(c.Key.Value)
+	return isTag || strings.HasPrefix(strings.ToLower(c.Key.Value), "iam:resourcetag/")
 }
 
 // matchesText reports whether a value of a string condition matches a request's value.
