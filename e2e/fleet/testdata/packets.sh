@@ -34,7 +34,7 @@ leader_at() { at "$1" cluster status --output table 2>/dev/null | sed -n 's/.* 1
 is_replaced() { local now; now=$(leader_at "$1") && [ "$now" ] && [ "$now" != "$2" ]; }
 
 start 1 --init root.json
-eventually at 1 health
+eventually at 1 status --ready
 eval "$(doorward env root.json)"
 export DOORWARD_ENDPOINT=http://127.0.0.1:8470
 for i in 2 3; do

@@ -13,18 +13,18 @@ install_and_upgrade() {
 	helm_upgrade=(helm upgrade doorward deploy/helm/doorward --namespace $namespace --set $image=test)
 	if [ $namespace = rescue ]; then
 		has 'set s3.server=versitygw' "${helm_upgrade[@]}" --reset-values
-		has 'save the bucket policies' "${helm_upgrade[@]}" --reset-then-reuse-values
-		"${helm_upgrade[@]}" --reset-then-reuse-values --set s3.behindGateway=true >/dev/null
+		has 'save the bucket policies' "${helm_upgrade[@]}" --reset-then-reuse-values --set s3.behindGateway=false
+		"${helm_upgrade[@]}" --reset-then-reuse-values >/dev/null
 	else
 		"${helm_upgrade[@]}" --reset-values >/dev/null
 	fi
 	ready
 	await eval 's3 s3 cp s3://photos/a - | cmp - ca.crt'
-	await has 'cluster version 19' doorward cluster status
+	await has 'cluster version 20' doorward cluster status
 	doorward user show alice
 }
 namespace=rescue
-install_and_upgrade --set s3.server=versitygw
+install_and_upgrade --set s3.server=versitygw,s3.behindGateway=true
 has versity/versitygw k get pod doorward-s3-0 -o yaml
 stop_forwarding
 helm uninstall doorward --namespace rescue
