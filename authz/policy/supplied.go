@@ -65,5 +65,5 @@ func (st *Statement) NeedsBucketTags(c *Condition) bool {
 
 func (set actionSet) needsBucketTags(c *Condition) bool {
 	family, _, isTag := TagOf(c.Key.Value)
-	return isTag && (family == S3BucketTag || family == ResourceTag && set.coversS3)
+	return isTag && (family == S3BucketTag || family == ResourceTag && set.coversS3())
 }
