@@ -218,9 +218,11 @@ func (c *conn) stepAside(ctx context.Context, h protocol.Header, size int) error
 	rest := c.work.Rest()
 	c.weigh(size)
 	c.stepped.Go(func() {
-		defer func() { c.weigh(-size); <-c.slow }()
 		// Ends within Patience, or when the server does.
 		err := rest.AnswerAll(ctx)
+		// The request stops counting before its answer counts, or a client within the limits could be throttled.
+		c.weigh(-size)
+		<-c.slow
 		if err != nil {
 			err = c.refuse(h, reasonOf(err), err.Error())
 		} else {

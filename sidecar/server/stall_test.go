@@ -121,3 +121,31 @@ func TestAClientWithTooMuchUnreadHearsSlowDown(t *testing.T) {
 		t.Errorf("answers %v: want as many as may wait, and refusals", got)
 	}
 }
+
+// observed is an echo that calls a function when its answer is queued.
+type observed struct {
+	*echo
+	observe func()
+}
+
+func (o observed) Rest() Work { return o }
+
+func (o observed) Answers() ([]byte, int) {
+	o.observe()
+	return o.echo.Answers()
+}
+
+func TestARequestNoLongerCountsWhenItsAnswerDoes(t *testing.T) {
+	c := &conn{conn: new(net.UnixConn), slow: make(chan struct{}, 1), writeErr: net.ErrClosed}
+	bytes, requests := -1, -1
+	work := observed{&echo{wait: make(chan struct{})}, func() { bytes, requests = c.aside, len(c.slow) }}
+	c.work = work
+	if err := c.stepAside(t.Context(), protocol.Header{Type: protocol.TypeCheck}, 100); err != nil {
+		t.Fatal(err)
+	}
+	close(work.wait)
+	c.stepped.Wait()
+	if bytes != 0 || requests != 0 {
+		t.Errorf("%d bytes of %d requests are counted", bytes, requests)
+	}
+}
