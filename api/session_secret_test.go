@@ -130,7 +130,7 @@ func TestAnotherUserCannotRevokeSessionsWithTheIDOfADeletedKey(t *testing.T) {
 	w.wantSessions(true, w.ofGenerated)
 }
 
-// DeleteAccessKey leaves the sessions. The leader does not run here, so the calls must revoke them.
+// DeleteAccessKey leaves the sessions. The leader runs only where a row names it, so otherwise the calls must revoke them.
 func TestAKeyThatHasReturnedRevokesItsEarlierSessions(t *testing.T) {
 	t.Parallel()
 	importKey := func(w *secretWorld) {
@@ -145,10 +145,13 @@ func TestAKeyThatHasReturnedRevokesItsEarlierSessions(t *testing.T) {
 	remove := func(w *secretWorld) {
 		w.mustJSON(w.root, "DELETE", "/v1/access-keys/"+w.generated.id+"?UserName=ann", "")
 	}
+	runLeader := func(w *secretWorld) { w.wantSessions(false, w.ofGenerated) }
 	for name, steps := range map[string][]func(*secretWorld){
-		"restored as disabled, and disabled": {undo, disable},
-		"imported, and disabled":             {importKey, disable},
-		"imported, and deleted":              {importKey, remove},
+		"restored as disabled, and disabled":            {undo, disable},
+		"imported, and disabled":                        {importKey, disable},
+		"imported, and deleted":                         {importKey, remove},
+		"imported, and found by the leader":             {importKey, runLeader},
+		"restored as disabled, and found by the leader": {undo, runLeader},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newSecretWorld(t, iam.SecretIndexLevel)
