@@ -94,9 +94,10 @@ func FuzzJSON(f *testing.F) {
 	f.Add([]byte(`{"users": [{"name": "a\""}], "left": null, "x": -1e5}`))
 	f.Add([]byte(`[[],{},"\\",{"a":1,"a":2}]`))
 	f.Add([]byte(`[}`))
+	f.Add([]byte(`"`)) // a text that is cut off is wrong after its last character
 	f.Fuzz(func(t *testing.T, text []byte) {
 		err := JSON(text, new(people)) // ends, whatever the text is
-		if wrong, ok := errors.AsType[*SyntaxError](err); ok && (wrong.Line > bytes.Count(text, []byte("\n"))+1 || wrong.Column > len(text)) {
+		if wrong, ok := errors.AsType[*SyntaxError](err); ok && (wrong.Line > bytes.Count(text, []byte("\n"))+1 || wrong.Column > len(text)+1) {
 			t.Errorf("%q: %v is not in it", text, wrong)
 		}
 	})
