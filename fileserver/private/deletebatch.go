@@ -30,8 +30,9 @@ func (b *Backend) DeleteObjects(ctx context.Context, in *s3.DeleteObjectsInput) 
 	for _, object := range in.Delete.Objects {
 		all = append(all, &deletion{DeleteObjectInput: s3.DeleteObjectInput{Bucket: in.Bucket, Key: object.Key, VersionId: object.VersionId}})
 	}
+	b.markAll(*in.Bucket, all)
 	b.deleteAll(all, bypassesGovernance(ctx))
-	changed := map[string]bool{}
+	changed := unsynced{}
 	for _, d := range all {
 		if d.err != nil {
 			result.Error = append(result.Error, s3err.ObjectDeleteError(d.Key, d.VersionId, explain(d.err)))
@@ -44,14 +45,7 @@ func (b *Backend) DeleteObjects(ctx context.Context, in *s3.DeleteObjectsInput) 
 		result.Deleted = append(result.Deleted, deleted)
 		changed[filepath.Dir(filepath.Join(*in.Bucket, *d.Key))] = true
 	}
-	failures := make(chan error, len(changed))
-	forEachKey(changed, func(dir string) {
-		if err := b.disk.SyncNearest(dir); err != nil {
-			failures <- err
-		}
-	})
-	close(failures)
-	return result, <-failures
+	return result, b.flush(changed)
 }
 
 // deleteAll deletes different keys concurrently. Folders come last, because only an empty folder can be removed.
@@ -59,6 +53,9 @@ func (b *Backend) deleteAll(all []*deletion, bypasses bool) {
 	var folders []*deletion
 	files := map[string][]*deletion{}
 	for _, d := range all {
+		if d.out != nil { // it is finished
+			continue
+		}
 		if key := aws.ToString(d.Key); strings.HasSuffix(key, "/") {
 			folders = append(folders, d)
 		} else {
@@ -88,12 +85,16 @@ func sortOldestFirst(ofKey []*deletion) {
 // forEachKey calls do concurrently, and waits for all calls.
 func forEachKey[V any](all map[string]V, do func(key string)) {
 	var running sync.WaitGroup
-	turns := make(chan struct{}, maxConcurrentDeletions)
+	keys := make(chan string, len(all))
 	for key := range all {
-		turns <- struct{}{}
+		keys <- key
+	}
+	close(keys)
+	for range min(len(all), maxConcurrentDeletions) {
 		running.Go(func() {
-			do(key)
-			<-turns
+			for key := range keys {
+				do(key)
+			}
 		})
 	}
 	running.Wait()

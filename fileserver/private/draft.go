@@ -131,10 +131,15 @@ func (b *Backend) rename(draft, target, object location) (created []string, _ er
 			return nil, err
 		}
 	}
+	return created, b.swapIn(draft, target, object)
+}
+
+// swapIn renames a draft into an existing folder, while no request reads the files of object.
+func (b *Backend) swapIn(draft, target, object location) error {
 	swap := b.swaps.of(object)
 	swap.Lock()
 	defer swap.Unlock()
-	return created, b.store.move(draft, target)
+	return b.store.move(draft, target)
 }
 
 // unlink removes a file that belongs to object, and the folders that have become empty. The caller syncs the removal.

@@ -61,7 +61,8 @@ func (p *versionPage) addVersions(current *file, after string) error {
 	if err != nil {
 		return err
 	}
-	dir := p.dirs.versionsOf(current.location)
+	folder := p.openVersions(p.dirs.versionsOf(current.location), len(ids))
+	defer folder.close()
 	ids = slices.Insert(ids, 0, current.versionID())
 	follows := parseVersionMarker(ids, after)
 	null := slices.Index(ids, nullVersion)
@@ -71,7 +72,7 @@ func (p *versionPage) addVersions(current *file, after string) error {
 		}
 		version := current
 		if id != current.versionID() {
-			version, err = p.loadFile(dir.child(id), noncurrentAttributes...)
+			version, err = folder.load(id)
 		}
 		if version != nil {
 			err = p.addVersion(current.key, version)
