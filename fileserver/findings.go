@@ -36,7 +36,6 @@ const (
 	FileAccessStalled    = "file_access_stalled"
 	FilesDamaged         = "files_damaged"
 	GroupLookupFailed    = "group_lookup_failed"
-	LetterCaseIgnored    = "letter_case_ignored"
 	PartsNotRemoved      = "parts_not_removed"
 	StateOnOtherMount    = "state_on_other_mount"
 )

@@ -42,7 +42,6 @@ var fileServerConditions = map[string]*health.Condition{
 	health.FileAccessStalled.Code:    health.FileAccessStalled,
 	health.FilesDamaged.Code:         health.FilesDamaged,
 	health.GroupLookupFailed.Code:    health.GroupLookupFailed,
-	health.LetterCaseIgnored.Code:    health.LetterCaseIgnored,
 	health.PartsNotRemoved.Code:      health.PartsNotRemoved,
 	health.StateOnOtherMount.Code:    health.StateOnOtherMount,
 	health.BinaryReplaced.Code:       health.BinaryReplaced,

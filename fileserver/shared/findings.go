@@ -35,7 +35,7 @@ func (s *server) Findings() fileserver.Findings {
 	}
 	err := s.topVolume.check()
 	if err == nil {
-		found[fileserver.LetterCaseIgnored] = s.topVolume.describeCase("the buckets")
+		s.topVolume.caseProbe.Start()
 		found[fileserver.DirectoriesUnserved], err = s.describeUnserved()
 	}
 	if err != nil {
@@ -54,7 +54,7 @@ func (s *server) Findings() fileserver.Findings {
 			unavailable("the directory %q of the bucket %s %v", all[bucket].dir, bucket, err)
 			continue
 		}
-		found[fileserver.LetterCaseIgnored] = append(found[fileserver.LetterCaseIgnored], all[bucket].describeCase("the bucket "+bucket)...)
+		all[bucket].caseProbe.Start()
 	}
 	return found
 }

@@ -174,7 +174,7 @@ func isFolder(stat *unix.Stat_t) bool { return stat.Mode&unix.S_IFMT == unix.S_I
 
 // isMissing reports whether an error means that a path names no object.
 func isMissing(err error) bool {
-	return err == unix.ENOENT || err == unix.ENOTDIR || err == unix.ENAMETOOLONG
+	return err == unix.ENOENT || err == unix.ENOTDIR || err == unix.ENAMETOOLONG || err == errOtherSpelling
 }
 
 // openFolder opens a folder, whose path begins with the bucket. With create, it creates the missing folders below the
@@ -210,7 +210,7 @@ func (r *request) openSubfolder(parent folder, name string, create bool) (folder
 	if err := r.rejectSnapshots(parent, name); err != nil {
 		return folder{}, err
 	}
-	dir, err := parent.enter(name, unix.O_PATH)
+	dir, err := r.enterExactly(parent, name)
 	if err != unix.ENOENT || !create {
 		return dir, err
 	}
@@ -220,7 +220,7 @@ func (r *request) openSubfolder(parent folder, name string, create bool) (folder
 	if err := r.rejectSnapshots(parent, name); err != nil { // without its record, no request could read the upload
 		return folder{}, err
 	}
-	return parent.enter(name, unix.O_PATH)
+	return r.enterExactly(parent, name)
 }
 
 // openParent opens the folder that holds the request's object, and returns the object's name in it.
@@ -247,6 +247,7 @@ func (r *request) makeFolder(parent folder, name string) error {
 	} else if err != nil {
 		return err
 	}
+	r.recordSpelling(parent, name)
 	if e, err := r.openEntry(parent, name, true); err == nil {
 		e.record.Implied = permissionsOf(&e.stat)
 		defer e.file.Close()

@@ -41,9 +41,12 @@ func isSillyRenamed(key string) bool {
 
 // withObjectLock runs f with the lock of the request's object, which another host may have changed until then.
 func (r *request) withObjectLock(parent folder, name string, f func() error) error {
-	return r.withLock(r.path(), func() error {
+	return r.withSpellingLock(parent, func() error {
 		parent.revalidate("")
 		parent.revalidate(name)
+		if err := r.checkSpellingIfExists(parent, name); err != nil {
+			return err
+		}
 		return f()
 	})
 }

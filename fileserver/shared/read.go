@@ -29,6 +29,9 @@ func (r *request) openObject() (e *entry, err error) {
 					e, err = r.openAfterOverwrite(parent, name)
 				}
 			}
+			if err == nil {
+				err = r.checkOpenedSpelling(parent, name, e)
+			}
 		}
 		if isMissing(err) || err == unix.ELOOP || err == errDangling {
 			return errNoSuchKey

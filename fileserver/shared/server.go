@@ -18,6 +18,7 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/internal/listing"
+	"github.com/doorward/doorward/fileserver/internal/spelling"
 )
 
 type server struct {
@@ -40,6 +41,7 @@ type server struct {
 	expiring      sync.Map // the buckets whose uploads are being expired
 
 	names          listing.Cache
+	spellings      spelling.Cache
 	failedRemovals fileserver.FailedRemovals // by the paths of their folders in a [state]
 
 	own              identity // of this process

@@ -32,8 +32,8 @@ type volume struct {
 	probe      *probe.Probe
 	largeReads chan struct{} // a semaphore
 
-	caseProbe   probe.Probe // updates ignoresCase
-	ignoresCase atomic.Bool
+	caseProbe probe.Probe              // updates caseRule
+	caseRule  atomic.Pointer[caseRule] // nil if it is unknown
 
 	mu      sync.Mutex
 	created time.Time // the Unix epoch until a probe has succeeded

@@ -127,6 +127,11 @@ func (p *page) readFolder(parent folder, name, key string) error {
 		return err
 	}
 	defer dir.close()
+	if key != "" && key == p.key { // the client has spelled only the folder of the prefix
+		if err := p.checkSpelling(parent, name); err != nil {
+			return err
+		}
+	}
 	stat, err := dir.stat(".") // fails if the folder can be read, but not searched
 	if err != nil {
 		return err

@@ -26,12 +26,6 @@ var (
 		Summary: "That user's requests fail at this gateway.",
 		Remedy:  "On the file server's host, restore the name service, such as SSSD or LDAP. If the user was removed on purpose, restart the file server.",
 	})
-	LetterCaseIgnored = declare(Condition{
-		Code: "letter_case_ignored", Component: Gateway, Severity: Warning,
-		Title:   "The file system of a bucket ignores letter case",
-		Summary: "An upload of Report.txt overwrites report.txt, and the key Private/a bypasses a Deny on private/*.",
-		Remedy:  "Protect its private folders with file permissions, or move the data to a case-sensitive file system.",
-	})
 	DirectoriesUnserved = declare(Condition{
 		Code: "directories_unserved", Component: Gateway, Severity: Note,
 		Title:   "Some directories are not buckets",

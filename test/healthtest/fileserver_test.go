@@ -46,14 +46,6 @@ var fileServerRows = []row{{
 	want:      conditions{health.GroupLookupFailed},
 	atGateway: conditions{health.GroupLookupFailed},
 }, {
-	name: "a bucket is on an SMB share",
-	cause: func(s *site) func() {
-		s.useSharedFiles()
-		return s.reportFinding("letter_case_ignored", `the directory "/mnt/scans" of the bucket scans ignores letter case`)
-	},
-	want:      conditions{health.LetterCaseIgnored},
-	atGateway: conditions{health.LetterCaseIgnored},
-}, {
 	name: "a download finds a damaged file",
 	cause: func(s *site) func() {
 		s.useBuiltIn()
