@@ -70,7 +70,7 @@ func (b *Backend) addTable(all attributes, entries []byte) error {
 	if err := b.disk.MakeFolders(b.store.valueFolder()); err != nil {
 		return err
 	}
-	return b.disk.WriteFile(b.tablePath(all), table)
+	return writeValue(b.disk, b.tablePath(all), table)
 }
 
 func (b *Backend) tablePath(all attributes) string {

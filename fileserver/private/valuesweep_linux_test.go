@@ -1,0 +1,29 @@
+//go:build amd64 || arm64
+
+package private
+
+import (
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+func TestNoFailedCallOfTheSweepLosesAValue(t *testing.T) {
+	forEachStore(t, func(t *testing.T, dirs layout) {
+		s := startSweepable(t, dirs)
+		s.put("dir/a", "one", "")
+		old := s.attachValue(location{"bucket", "dir/a"})
+		s.put("dir/a", "two", "")
+		s.put("dir/b", "one", "")
+		current := s.attachValue(location{"bucket", "dir/b"})
+		calls := append([]uint32{unix.SYS_FLISTXATTR, unix.SYS_FGETXATTR}, fileCalls...)
+		failEachCall(t, calls, func() error {
+			s.files.removeUnusedValues(t.Context())
+			return nil
+		}, func(n int, _ error) {
+			if !exists(old) || !exists(current) {
+				t.Fatalf("a value is removed if call %d fails", n)
+			}
+		})
+	})
+}
