@@ -1,16 +1,12 @@
 package fileserver
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"net/url"
 	"slices"
 	"strings"
 	"sync"
-
-	"github.com/valyala/fasthttp"
-	"github.com/versity/versitygw/s3response"
 )
 
 // The gateway polls for findings with a signed ListBuckets request. It never forwards healthHeader from a client.
@@ -19,12 +15,6 @@ const (
 	findingsHeader = "X-Doorward-Findings" // a query string: "checked", and CODE=CAUSE for each finding
 	spaceHeader    = "X-Doorward-Space"    // a query string: "free" and "used", in bytes
 )
-
-// lengthHeader is in each response to ListBuckets. It declares that this server, unlike versitygw, rejects a truncated upload.
-const lengthHeader = "X-Doorward-Verifies-Length"
-
-// twinsHeader is in each such response too. It declares that this server never takes the key a for a/, or the reverse.
-const twinsHeader = "X-Doorward-Distinguishes-Folders"
 
 // The codes of the health conditions that the file server detects. The gateway declares them.
 const (
@@ -62,19 +52,12 @@ func (f Findings) encode() string {
 	return query.Encode()
 }
 
-// ListBuckets responds to the gateway's poll with findings and no buckets, because reading those could hang.
-func (b s3Responses) ListBuckets(ctx context.Context, in s3response.ListBucketsInput) (s3response.ListAllMyBucketsResult, error) {
-	request := ctx.(*fasthttp.RequestCtx)
-	request.Response.Header.Set(lengthHeader, "true")
-	request.Response.Header.Set(twinsHeader, "true")
-	if len(request.Request.Header.Peek(healthHeader)) == 0 {
-		return b.Backend.ListBuckets(ctx, in)
+// reportFindings responds to the gateway's poll.
+func (x *exchange) reportFindings() {
+	x.set(findingsHeader, x.files.Findings().encode())
+	if space := x.files.Space(); space != nil {
+		x.set(spaceHeader, fmt.Sprintf("free=%d&used=%d", space.Free, space.Used))
 	}
-	request.Response.Header.Set(findingsHeader, b.Findings().encode())
-	if space := b.Space(); space != nil {
-		request.Response.Header.Set(spaceHeader, fmt.Sprintf("free=%d&used=%d", space.Free, space.Used))
-	}
-	return s3response.ListAllMyBucketsResult{}, nil
 }
 
 // FailedRemovals holds the causes of [PartsNotRemoved], by the names of the files that remain. The zero value is empty.

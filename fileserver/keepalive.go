@@ -2,77 +2,92 @@ package fileserver
 
 import (
 	"bytes"
-	"encoding/xml"
+	"fmt"
 	"io"
-	"net"
+	"maps"
 	"net/http"
-	"net/http/httputil"
+	"runtime/debug"
 	"time"
 
-	"github.com/gofiber/fiber/v3"
+	"github.com/doorward/doorward/fileserver/internal/call"
 )
 
-const earlyHeader = "HTTP/1.1 200 OK\r\nContent-Type: application/xml\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n"
+// result is the outcome of an operation that can be slow.
+type result struct {
+	document *document
+	err      error
+}
 
-// keepClientWaiting returns a middleware that responds to a slow copy or completion as S3 does: with the status 200,
-// white space, and then the result or the error. The HTTP server writes only after a handler has returned, so the
-// middleware writes to the connection itself, and closes it. The handler's headers are lost.
-func keepClientWaiting(interval time.Duration) fiber.Handler {
-	return func(c fiber.Ctx) error {
-		if !canBeSlow(c) {
-			return c.Next()
-		}
-		request := c.RequestCtx()
-		conn := request.Conn()
-		stop, hasBegun := make(chan struct{}), make(chan bool)
-		go func() { hasBegun <- sendWhiteSpace(conn, interval, stop) }()
-		defer func() { // also after a panic
-			close(stop)
-			if <-hasBegun {
-				finishResponse(conn, request.Response.Body())
-				request.HijackSetNoResponse(true)
-				request.Hijack(func(net.Conn) {})
+// serveSlowly responds to a slow copy or completion as S3 does: with the status 200, white space, and then the document or the
+// error. The headers that run sets on its own request are lost then.
+func (x *exchange) serveSlowly(run func(*call.Request) (*document, error)) error {
+	own := x.Request
+	own.Response = http.Header{}
+	done := make(chan result, 1)
+	go func() {
+		var r result
+		defer func() {
+			if failure := recover(); failure != nil { // as net/http does for a handler
+				r.err = fmt.Errorf("panic: %v\n%s", failure, debug.Stack())
 			}
+			done <- r
 		}()
-		return c.Next()
+		r.document, r.err = run(&own)
+	}()
+	select {
+	case r := <-done:
+		maps.Copy(x.Response, own.Response)
+		if r.err != nil {
+			return r.err
+		}
+		return x.write(r.document)
+	case <-time.After(x.config.KeepAlive):
 	}
+	x.set("Content-Type", "application/xml")
+	x.out.ContentLength = -1
+	x.out.Body = &slowBody{exchange: x, done: done, unread: []byte(xmlDeclaration)}
+	return nil
 }
 
-func canBeSlow(c fiber.Ctx) bool {
-	isCompletion := c.Method() == http.MethodPost && c.RequestCtx().QueryArgs().Has("uploadId")
-	isCopy := c.Method() == http.MethodPut && c.Get("X-Amz-Copy-Source") != ""
-	return isCompletion || isCopy
+// slowBody is the body of a response that has begun before its operation has ended.
+type slowBody struct {
+	*exchange
+	done   chan result // nil once the result has arrived
+	unread []byte
 }
 
-// sendWhiteSpace reports whether it has begun the response. It ignores a client that has left, because the handler
-// continues for that client's retry.
-func sendWhiteSpace(conn io.Writer, interval time.Duration, stop <-chan struct{}) (hasBegun bool) {
-	for ticks := time.Tick(interval); ; hasBegun = true {
+// Read implements [io.Reader].
+func (b *slowBody) Read(p []byte) (int, error) {
+	if len(b.unread) == 0 && b.done == nil {
+		return 0, io.EOF
+	}
+	if len(b.unread) == 0 {
 		select {
-		case <-stop:
-			return hasBegun
-		case <-ticks:
+		case r := <-b.done:
+			b.finish(r)
+		case <-time.After(b.config.KeepAlive):
+			b.unread = []byte(" ")
 		}
-		text := " "
-		if !hasBegun {
-			_, _ = io.WriteString(conn, earlyHeader)
-			text = xml.Header
-		}
-		_, _ = io.WriteString(httputil.NewChunkedWriter(conn), text)
 	}
+	n := copy(p, b.unread)
+	b.unread = b.unread[n:]
+	return n, nil
 }
 
-// finishResponse sends a document without its XML declaration. If there is no document, the response stays incomplete,
-// so that no client takes it for a success.
-func finishResponse(conn io.Writer, document []byte) {
-	if len(document) == 0 {
-		return
+func (b *slowBody) finish(r result) {
+	b.done = nil
+	if r.err != nil {
+		b.unread = b.describeError(r.err).AppendS3(nil, "", b.id, "")
+	} else {
+		b.unread = r.document.finish()
 	}
-	if bytes.HasPrefix(document, []byte("<?xml")) {
-		_, document, _ = bytes.Cut(document, []byte("?>"))
+	b.unread = bytes.TrimPrefix(b.unread, []byte(xmlDeclaration))
+}
+
+// Close waits for the operation, which continues for the retry of a client that has left. So a shutdown waits for it too.
+func (b *slowBody) Close() error {
+	if b.done != nil {
+		b.finish(<-b.done)
 	}
-	body := httputil.NewChunkedWriter(conn)
-	_, _ = body.Write(document)
-	_ = body.Close()
-	_, _ = io.WriteString(conn, "\r\n")
+	return nil
 }

@@ -2,7 +2,6 @@ package fileserver_test
 
 import (
 	"bytes"
-	"context"
 	"crypto/rand"
 	"errors"
 	"io"
@@ -15,9 +14,9 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"github.com/doorward/doorward/fileserver/internal/download"
+	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
-	"github.com/doorward/doorward/fileserver/internal/wait"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // oneFileBackend serves the same file for every key.
@@ -27,13 +26,9 @@ type oneFileBackend struct {
 	size int64
 }
 
-func (b oneFileBackend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.GetObjectOutput, error) {
+func (b oneFileBackend) OpenObject(*call.Request) (*call.Object, error) {
 	file, err := os.Open(b.path)
-	if err != nil {
-		return nil, err
-	}
-	object := download.Object{Description: &s3.GetObjectOutput{ETag: new(`"a"`), LastModified: new(time.Now())}, Size: b.size, File: file}
-	return object.Respond(ctx, in)
+	return &call.Object{ETag: `"a"`, Modified: time.Now(), Size: b.size, File: file}, err
 }
 
 // A copied download has the same bytes, so only the stack of a stalled download shows that a library has disabled sendfile.

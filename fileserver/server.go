@@ -1,81 +1,101 @@
 // Package fileserver is Doorward's S3 server, which stores objects as plain files for a gateway on the same host.
 //
-// This package serves HTTP, with versitygw's handlers. Each mode is a [Backend] in a package of its own: private for a
-// directory that belongs to the server, and shared for one in which users also work from a shell.
+// A [Handler] turns a request into a call of a [Backend], and returns the response as a value. A gateway calls it in its own
+// process, or through [Serve]. The files op_*.go have the operations. Each mode is a backend in a package of its own: private for
+// a directory that belongs to the server, and shared for one in which users also work from a shell.
 package fileserver
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
 	"runtime"
 	"sync"
 	"time"
 
-	"github.com/gofiber/fiber/v3"
-	"github.com/versity/versitygw/backend"
-	"github.com/versity/versitygw/s3api"
+	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/internal/transfer"
 )
-
-// Backend stores buckets and objects. A change that it has acknowledged survives a power failure. Its GetObject also
-// serves HeadObject and GetObjectAttributes.
-type Backend interface {
-	backend.Backend
-	// CheckRequest can reject a request before it is authenticated.
-	CheckRequest(fiber.Ctx) error
-	// ExpireUploads removes the multipart uploads that have received no part since cutoff, and logs each. With the
-	// zero time, it only finishes removals that were interrupted.
-	ExpireUploads(ctx context.Context, cutoff time.Time)
-	// ExpireVersions removes the old versions that the backend is configured to expire, and logs a summary for each bucket.
-	ExpireVersions(context.Context)
-	// Findings returns the health conditions that hold. It can wait for some seconds for a mount.
-	Findings() Findings
-	// Space describes the disk as the last call of Findings has seen it. It returns nil if that is unknown.
-	Space() *Space
-}
 
 // Config configures the server.
 type Config struct {
-	Address           string // the absolute path of a unix socket, or HOST:PORT
-	SocketMode        string // octal
-	AccessKey, Secret string // of the gateway
+	Address           string      // the absolute path of a unix socket, or HOST:PORT
+	SocketMode        os.FileMode // of a unix socket
+	AccessKey, Secret string      // of the gateway
 	// UploadExpiry is how long a multipart upload can receive no part. Zero means no expiration.
 	UploadExpiry time.Duration
 	// KeepAlive is the longest silence during a copy or the completion of an upload. Zero means 10 seconds.
 	KeepAlive time.Duration
+	// Log, if set, receives the errors whose cause a client does not get.
+	Log io.Writer
 	// OnListen, if set, is called once the address is bound. An error stops the server.
 	OnListen func() error
 }
 
-// heapBallast is allocated and never touched. With the small heap of this server, the garbage collector would otherwise take a tenth
-// of the time of a small download.
-const heapBallast = 16 << 20
+const (
+	// heapBallast is allocated and never touched. With the small heap of this server, the garbage collector would otherwise take a
+	// tenth of the time of a small download.
+	heapBallast = 16 << 20
+	// stopTime is how long running requests can delay the end. A request that outlasts it loses nothing that was acknowledged.
+	stopTime = 10 * time.Second
+	// maxHeaderBytes leaves room above the 8 KB that an object can store.
+	maxHeaderBytes = 64 << 10
+)
 
-// Serve serves files until ctx is done.
+// ChooseSyncer returns the syncer for the option --no-sync, and logs a warning if it is set.
+func ChooseSyncer(isOff bool, log io.Writer) durable.Syncer {
+	if !isOff {
+		return nil
+	}
+	fmt.Fprintln(log, "doorward-s3: syncing is off (--no-sync): a power failure can lose or empty acknowledged objects, so use this server only for scratch data")
+	return durable.Off
+}
+
+// Maintain expires uploads and versions in the background. stop ends that, and then shuts down the backend, so that the next
+// server can open the directory.
+func Maintain(files Backend, uploadExpiry time.Duration) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var expiry sync.WaitGroup
+	expiry.Go(func() { expireUploads(ctx, files, uploadExpiry) })
+	expiry.Go(func() { expireVersions(ctx, files) })
+	return func() {
+		cancel()
+		expiry.Wait()
+		files.Shutdown()
+	}
+}
+
+// Serve serves files to signed HTTP requests until ctx is done.
 func Serve(ctx context.Context, files Backend, config Config) error {
 	defer runtime.KeepAlive(make([]byte, heapBallast))
-	defer files.Shutdown() // after the expiry has ended, because the next server can then open the directory
-	var expiry sync.WaitGroup
-	defer expiry.Wait()
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	server, err := newHTTPServer(files, config)
+	defer Maintain(files, config.UploadExpiry)()
+	if config.AccessKey == "" || config.Secret == "" {
+		return errors.New("the server needs an access key and a secret")
+	}
+	listener, err := listen(config.Address, config.SocketMode)
 	if err != nil {
 		return err
 	}
-	expiry.Go(func() { expireUploads(ctx, files, config.UploadExpiry) })
-	expiry.Go(func() { expireVersions(ctx, files) })
-	failed := make(chan error, 2)
+	defer listener.Close()
 	if config.OnListen != nil {
-		s3api.WithOnListen(func() {
-			if err := config.OnListen(); err != nil {
-				failed <- err
-			}
-		})(server)
+		if err := config.OnListen(); err != nil {
+			return err
+		}
 	}
-	go func() { failed <- server.ServeMultiPort([]string{config.Address}) }()
+	server := &http.Server{Handler: &httpHandler{Handler: NewHandler(files, config)}, ConnContext: transfer.ConnContext, MaxHeaderBytes: maxHeaderBytes}
+	defer server.Close()
+	failed := make(chan error, 1)
+	go func() { failed <- server.Serve(listener) }()
 	select {
-	case err = <-failed:
+	case err := <-failed:
+		return err
 	case <-ctx.Done():
 	}
-	_ = server.ShutDown() // it fails if a request outlasts its timeout, which loses nothing that was acknowledged
-	return err
+	ctx, cancel := context.WithTimeout(context.Background(), stopTime)
+	defer cancel()
+	_ = server.Shutdown(ctx)
+	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/iam"
@@ -144,6 +143,9 @@ func (s *backendServer) detect(ctx context.Context) (*dialect, error) {
 		return nil, statusError(signed.StatusCode)
 	}
 	product := cmp.Or(s.config.Type, named)
+	if signed.Header.Get(lengthHeader) == "true" && product != compat.SharedFiles {
+		product = compat.BuiltIn
+	}
 	if product == compat.Unknown && s.config.Type == "" {
 		unsigned, document, err := s.requestRoot(ctx, false)
 		if err != nil {
@@ -155,17 +157,6 @@ func (s *backendServer) detect(ctx context.Context) (*dialect, error) {
 		product = detectByDenial(unsigned.Header, document)
 	}
 	d := s.newDialect(product, releaseOf(product, signed.Header.Get("Server")))
-	d.verifiesLength = signed.Header.Get(lengthHeader) == "true"
-	d.IsBuiltIn = d.verifiesLength || product == compat.SharedFiles
-	if d.IsBuiltIn {
-		d.Capabilities = d.Capabilities.WithoutWebsites().Union(&s.declared)
-	}
-	if d.IsBuiltIn || s.declared.Has(s3.OpCreateBucket, compat.ObjectLock) {
-		d.Hazards &^= compat.BypassesLocks
-	}
-	if d.IsBuiltIn && signed.Header.Get(twinsHeader) == "true" {
-		d.Hazards &^= compat.IgnoresTrailingSlash
-	}
 	d.isProvisional = s.signer.rejection.get() != nil
 	return d, nil
 }

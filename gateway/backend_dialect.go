@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/gateway/probe"
@@ -18,8 +19,6 @@ type dialect struct {
 	checksums bool
 	// verifiesPayload: the server compares a body with its signed hash. Otherwise the gateway does.
 	verifiesPayload bool
-	// verifiesLength: the server has declared that it rejects a truncated upload, so the gateway adds no framing to reveal one.
-	verifiesLength bool
 	// warning is for the gateway's status; empty if there is none.
 	warning string
 	// isProvisional: the server rejected the key during the detection, which is repeated when it accepts the key.
@@ -30,7 +29,7 @@ type dialect struct {
 func (s *backendServer) newDialect(name compat.Product, release int) *dialect {
 	b := name.Behavior(release)
 	report := s.config.Probe
-	isCurrent := report != nil && report.Product == name && report.Release == release
+	isCurrent := report != nil && name.IsNamed(report.Product) && report.Release == release
 	if report != nil {
 		report.Correct(&b, isCurrent)
 	}
@@ -48,6 +47,9 @@ func (s *backendServer) newDialect(name compat.Product, release int) *dialect {
 		checksums: valueOr(s.config.Trailers, b.Checksums), verifiesPayload: valueOr(s.config.Hashes, b.VerifiesPayload),
 		warning: s.describeDoubts(name, isCurrent),
 	}
+	if s.declared.Has(s3.OpCreateBucket, compat.ObjectLock) {
+		d.Hazards &^= compat.BypassesLocks
+	}
 	if d.HonorsConditions {
 		d.Hazards &^= compat.IgnoresCreateOnly
 	}
@@ -58,7 +60,7 @@ func (s *backendServer) newDialect(name compat.Product, release int) *dialect {
 }
 
 func (d *dialect) verifiesAllChecksums() bool {
-	return d.checksums && (d.IsBuiltIn || d.Product == compat.AmazonS3)
+	return d.checksums && (d.Product.IsFileServer() || d.Product == compat.AmazonS3)
 }
 
 func valueOr(setting *bool, known bool) bool {

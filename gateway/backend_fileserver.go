@@ -21,11 +21,8 @@ const (
 	spaceHeader    = "X-Doorward-Space"    // a query string: free=BYTES&used=BYTES
 )
 
-// lengthHeader is in the response of doorward-s3 to ListBuckets, and sets [dialect.verifiesLength].
+// lengthHeader is in the response of doorward-s3 to ListBuckets, and identifies it.
 const lengthHeader = "X-Doorward-Verifies-Length"
-
-// twinsHeader is in that response, and ends the guard against [compat.IgnoresTrailingSlash].
-const twinsHeader = "X-Doorward-Distinguishes-Folders"
 
 const (
 	findingsInterval = 10 * time.Second
@@ -80,7 +77,7 @@ func (s *backendServer) watchFileServer(ctx context.Context) {
 }
 
 // mayBeFileServer includes a server that is not detected yet, because the detection lists buckets, which hangs with the disk.
-// The private mode is detected as versitygw.
+// The built-in server counts as versitygw while it rejects the key, and if backend_type says so.
 func (s *backendServer) mayBeFileServer() bool {
 	product := s.config.Type
 	if d := s.detected.Load(); d != nil {
@@ -88,7 +85,7 @@ func (s *backendServer) mayBeFileServer() bool {
 	} else if product == "" {
 		return true
 	}
-	return product == compat.SharedFiles || product == compat.Versitygw
+	return product.IsFileServer() || product == compat.Versitygw
 }
 
 // pollFindings retains the previous findings after an error, which the health check of the server reports.

@@ -27,6 +27,7 @@ const (
 // backendSigner signs requests to the S3 server with the current credentials.
 type backendSigner struct {
 	region    string
+	isOff     bool // the server is in this process
 	current   atomic.Pointer[signingKey]
 	rejection condition // the S3 server rejects the credentials
 	renewal   condition // the key source fails
@@ -56,6 +57,9 @@ func (s *backendSigner) use(key sigv4.Credentials, expires time.Time) (changed b
 
 // Sign is [sigv4.Signer.Sign].
 func (s *backendSigner) Sign(r *http.Request, payloadHash string, now iam.Time) error {
+	if s.isOff {
+		return nil
+	}
 	return s.current.Load().Sign(r, payloadHash, now)
 }
 

@@ -57,7 +57,11 @@ func (x *exchange) attachBody(out *http.Request) (err error) {
 		return errPartial
 	}
 	if names := x.in.Header.Get("X-Amz-Trailer"); x.unframed != nil && names != "" && x.forwardsChecksums() {
-		x.frame(out, x.unframed, names)
+		if x.backend.config.isLocal { // x.verifier verifies the trailer, and the server computes the same checksum
+			out.Header["X-Amz-Trailer"] = []string{names}
+		} else {
+			x.frame(out, x.unframed, names)
+		}
 		return nil
 	}
 	payload := declaredPayloadHash(x.in)
@@ -74,7 +78,7 @@ func (x *exchange) attachBody(out *http.Request) (err error) {
 	unproven := x.operation.Has(s3.StoresBody) && out.ContentLength > 0 && payload == sigv4.UnsignedPayload && len(headerChecksums(out.Header)) == 0
 	// Parts need no trailer: a client does not complete an upload with a failed part, and versitygw would require the
 	// part's checksum again at completion.
-	if unproven && x.server.Has(compat.StoresTruncatedUploads) && !x.server.verifiesLength && x.server.checksums && !x.guard.IsPart() {
+	if unproven && x.server.Has(compat.StoresTruncatedUploads) && x.server.checksums && !x.guard.IsPart() {
 		x.frame(out, addTrailer(out.Body), ownTrailer)
 	}
 	return nil

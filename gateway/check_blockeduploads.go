@@ -39,7 +39,7 @@ func (x *exchange) watchConn(got httptrace.GotConnInfo) {
 	}
 	x.conn = bulk
 	bulk.blocked.Store(&x.backend.blockedUploads)
-	if x.server.Has(compat.StoresTruncatedUploads) && !x.server.verifiesLength { // it takes an orderly close for the end of the body
+	if x.server.Has(compat.StoresTruncatedUploads) { // it takes an orderly close for the end of the body
 		bulk.resetOnClose()
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/doorward/doorward/gateway/proxyprotocol"
-	"github.com/doorward/doorward/gateway/transfer"
+	"github.com/doorward/doorward/internal/transfer"
 )
 
 // resolveClient returns r with the RemoteAddr and TLS of its client, as a trusted load balancer reports them.

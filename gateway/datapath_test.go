@@ -20,7 +20,7 @@ import (
 	"github.com/doorward/doorward/api/portable"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/gateway/transfer"
+	"github.com/doorward/doorward/internal/transfer"
 )
 
 // dataPath is a gateway with one combination of TLS and limits, in front of a server that the test scripts.

@@ -17,7 +17,7 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/proxyprotocol"
-	"github.com/doorward/doorward/gateway/transfer"
+	"github.com/doorward/doorward/internal/transfer"
 	"github.com/doorward/doorward/sidecar"
 )
 

@@ -80,13 +80,13 @@ func TestGaragesErrorsNameTheirCause(t *testing.T) {
 	}
 }
 
-func TestOnlyTheNewBuiltInServerLosesTheGuardForFolders(t *testing.T) {
+func TestOnlyTheBuiltInServerLosesTheGuardForFolders(t *testing.T) {
 	t.Parallel()
 	as := user(t, "uploader", everything)
 	for _, row := range []struct {
 		declared []string
 		status   int
-	}{{nil, http.StatusConflict}, {[]string{lengthHeader}, http.StatusConflict}, {[]string{lengthHeader, twinsHeader}, http.StatusOK}} {
+	}{{nil, http.StatusConflict}, {[]string{lengthHeader}, http.StatusOK}} {
 		url, _ := at(t, "own", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Server", "VERSITYGW")
 			for _, name := range row.declared {

@@ -76,7 +76,7 @@ func (x *exchange) checkCompletionChecksum() error {
 // usesAlgorithm reports whether the parts of an upload were verified with an algorithm. Only some servers report that. Elsewhere,
 // it is assumed for the algorithms that clients use by default, for the parts and for the completion.
 func (x *exchange) usesAlgorithm(algorithm string, sum declaredChecksum) (bool, error) {
-	if p := x.server.Product; !x.server.checksums || p != compat.MinIO && p != compat.Versitygw {
+	if p := x.server.Product; !x.server.checksums || p != compat.BuiltIn && p != compat.MinIO && p != compat.Versitygw {
 		return isWidelyVerified(sum), nil
 	}
 	query := encodeQuery(url.Values{"uploadId": {x.guard.Target().Upload}, "max-parts": {"1"}})

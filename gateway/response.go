@@ -14,8 +14,8 @@ import (
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/transfer"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 

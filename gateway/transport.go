@@ -8,9 +8,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/internal/dnscache"
 	"github.com/doorward/doorward/internal/platform"
+	"github.com/doorward/doorward/internal/transfer"
 )
 
 // serverTimeout is how long a server may stay silent. A large copy or upload takes long to complete.

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/doorward/doorward/gateway/transfer"
+	"github.com/doorward/doorward/internal/transfer"
 )
 
 // bulkConn is a connection that writes large bodies in large blocks. [http.Transport] passes it whatever does not fit

@@ -19,7 +19,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/doorward/doorward/gateway/transfer"
+	"github.com/doorward/doorward/internal/transfer"
 )
 
 // direct is a transport that sends a GET, a HEAD or a [smallUpload], and reads the response in the calling goroutine. [http.Transport] hands

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/gateway/transfer"
+	"github.com/doorward/doorward/internal/transfer"
 )
 
 // corkedConn sends what was written to it only before a read, so that several TLS records arrive together.

@@ -62,7 +62,7 @@ func (r *Result) parseBody(kind Body, body []byte) error {
 	case CreateBucketBody:
 		return r.parseCreateBucket(body)
 	case TaggingBody:
-		return r.parseTagging(body)
+		return r.parseTagging(body, maxObjectTags)
 	case RetentionBody:
 		return r.parseRetention(body)
 	case LegalHoldBody:
@@ -90,6 +90,7 @@ func (r *Result) parseDelete(body []byte) error {
 	if err := root.allow("Object*", "Quiet"); err != nil {
 		return err
 	}
+	r.isQuiet, _ = strconv.ParseBool(strings.TrimSpace(root.text("Quiet"))) // any other text means false
 	for i := range root.children {
 		if root.children[i].name != "Object" {
 			continue
@@ -156,7 +157,7 @@ const (
 	maxBucketTags = 50
 )
 
-func (r *Result) parseTagging(body []byte) error {
+func (r *Result) parseTagging(body []byte, limit int) error {
 	root, err := parseXML(body, "Tagging")
 	if err != nil {
 		return err
@@ -171,7 +172,7 @@ func (r *Result) parseTagging(body []byte) error {
 	if err := r.readTagSet(set); err != nil {
 		return err
 	}
-	return r.setObjectTags()
+	return r.setTagSet(limit)
 }
 
 // readTagSet reads the Tag elements of a list.
@@ -209,11 +210,11 @@ func (r *Result) parseTaggingHeader(value string) error {
 		}
 		r.tags = append(r.tags, Tag{name, val})
 	}
-	return r.setObjectTags()
+	return r.setTagSet(maxObjectTags)
 }
 
-func (r *Result) setObjectTags() error {
-	return r.setTags(KeyRequestObjectTag, KeyRequestObjectTagKeys, maxObjectTags, func(a, b string) bool { return a == b })
+func (r *Result) setTagSet(limit int) error {
+	return r.setTags(KeyRequestObjectTag, KeyRequestObjectTagKeys, limit, func(a, b string) bool { return a == b })
 }
 
 // setTags gives the tags read to a family and the list of their names to its

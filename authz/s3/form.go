@@ -53,7 +53,7 @@ func (r *Result) readFormTags(document string) error {
 		return iam.Errorf(InvalidArgument, "tagging is given more than once")
 	}
 	r.set(fieldTagging, "")
-	return r.parseTagging([]byte(document))
+	return r.parseTagging([]byte(document), maxObjectTags)
 }
 
 func (r *Result) checkFormBucket(name string) error {

@@ -134,6 +134,7 @@ type Result struct {
 	names    []string // of tags
 	listed   []string // of InventoryAccessibleOptionalFields
 	deletes  []deletion
+	isQuiet  bool     // of deletes
 	sources  []source // of a copy
 	reading  uint8    // of sources, the one that needs are added for
 }

@@ -9,14 +9,14 @@ import (
 // fields, Resource, RequestId and HostId. An answer to HEAD has no body.
 func (e *Error) AppendS3(dst []byte, resource, requestID, hostID string) []byte {
 	dst = append(dst, xmlDeclaration+"<Error>"...)
-	dst = appendElement(dst, "Code", string(e.Code))
-	dst = appendElement(dst, "Message", e.Message)
+	dst = AppendElement(dst, "Code", string(e.Code))
+	dst = AppendElement(dst, "Message", e.Message)
 	for _, f := range e.Fields {
-		dst = appendElement(dst, f.Name, f.Value)
+		dst = AppendElement(dst, f.Name, f.Value)
 	}
-	dst = appendElement(dst, "Resource", resource)
-	dst = appendElement(dst, "RequestId", requestID)
-	dst = appendElement(dst, "HostId", hostID)
+	dst = AppendElement(dst, "Resource", resource)
+	dst = AppendElement(dst, "RequestId", requestID)
+	dst = AppendElement(dst, "HostId", hostID)
 	return append(dst, "</Error>"...)
 }
 
@@ -46,17 +46,18 @@ func (e *Error) AppendQuery(dst []byte, namespace, requestID string) []byte {
 	if e.Status >= 500 {
 		blame = "Receiver"
 	}
-	dst = appendElement(dst, "Type", blame)
-	dst = appendElement(dst, "Code", string(e.Code))
-	dst = appendElement(dst, "Message", e.Message)
+	dst = AppendElement(dst, "Type", blame)
+	dst = AppendElement(dst, "Code", string(e.Code))
+	dst = AppendElement(dst, "Message", e.Message)
 	dst = append(dst, "</Error>"...)
-	dst = appendElement(dst, "RequestId", requestID)
+	dst = AppendElement(dst, "RequestId", requestID)
 	return append(dst, "</ErrorResponse>"...)
 }
 
 const xmlDeclaration = `<?xml version="1.0" encoding="UTF-8"?>` + "\n"
 
-func appendElement(dst []byte, name, value string) []byte {
+// AppendElement appends an XML element with text. A character that XML cannot represent becomes U+FFFD.
+func AppendElement(dst []byte, name, value string) []byte {
 	dst = append(dst, '<')
 	dst = append(dst, name...)
 	dst = append(dst, '>')

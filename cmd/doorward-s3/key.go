@@ -11,7 +11,10 @@ import (
 	"syscall"
 
 	"github.com/doorward/doorward/fileserver"
+	"github.com/doorward/doorward/internal/textfile"
 )
+
+const maxKeyFile = 64 << 10
 
 // readKey sets the access key, and returns a context that is done when the server must stop. The file - is input.
 // Without a file, the key comes from the parent process.
@@ -19,11 +22,11 @@ func readKey(file string, input io.Reader, config *fileserver.Config) (context.C
 	if file == "" {
 		return readKeyFromParent(input, config)
 	}
-	read := os.ReadFile
+	read := textfile.Read
 	if file == "-" {
-		read = func(string) ([]byte, error) { return io.ReadAll(input) }
+		read = func(_ string, most int64) ([]byte, error) { return textfile.ReadFrom(input, most) }
 	}
-	text, err := read(file)
+	text, err := read(file, maxKeyFile)
 	if err != nil {
 		return nil, err
 	}

@@ -2,13 +2,12 @@ package main
 
 import (
 	"errors"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"strings"
 	"syscall"
 	"testing"
-
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/doorward/doorward/fileserver"
 )
@@ -38,7 +37,6 @@ func (h *host) must(err error) {
 
 // serve opens the backend, runs the requests, and closes it.
 func (h *host) serve(requests ...func(fileserver.Backend)) error {
-	defer h.Chdir(h.dir)
 	o, err := parseOptions(strings.Fields(h.args), &h.log)
 	h.must(err)
 	files, err := openBackend(o, &h.log)
@@ -52,13 +50,19 @@ func (h *host) serve(requests ...func(fileserver.Backend)) error {
 	return nil
 }
 
-func (h *host) create(bucket string) func(fileserver.Backend) {
-	in := &s3.CreateBucketInput{Bucket: &bucket, CreateBucketConfiguration: &types.CreateBucketConfiguration{}}
-	return func(b fileserver.Backend) { h.must(b.CreateBucket(h.Context(), in, []byte("{}"))) }
-}
+func (h *host) create(bucket string) func(fileserver.Backend) { return h.send(http.MethodPut, bucket) }
 
 func (h *host) delete(bucket string) func(fileserver.Backend) {
-	return func(b fileserver.Backend) { h.must(b.DeleteBucket(h.Context(), bucket)) }
+	return h.send(http.MethodDelete, bucket)
+}
+
+func (h *host) send(method, bucket string) func(fileserver.Backend) {
+	return func(b fileserver.Backend) {
+		response, err := fileserver.NewHandler(b, fileserver.Config{}).RoundTrip(httptest.NewRequest(method, "/"+bucket, nil))
+		if err != nil || response.StatusCode >= 300 {
+			h.Fatalf("%s %s: %v, %v", method, bucket, response, err)
+		}
+	}
 }
 
 func (h *host) wantRejection(marker string) {
@@ -74,10 +78,9 @@ func (h *host) wantRejection(marker string) {
 
 func TestAMissingDiskStopsTheStart(t *testing.T) {
 	for name, row := range map[string]struct{ args, state, marker string }{
-		"the unit":                         {serviceArgs, "DIR/disk:DIR/host", "host/has-buckets"},
-		"a unit with one state directory":  {serviceArgs, "DIR/disk", "disk.has-buckets"},
-		"a service without systemd":        {serviceArgs, "", "disk.has-buckets"},
-		"a trial with its own object disk": {"/socket disk trial", "", "trial/has-buckets"},
+		"the unit":                        {serviceArgs, "DIR/disk:DIR/host", "host/has-buckets"},
+		"a unit with one state directory": {serviceArgs, "DIR/disk", "disk.has-buckets"},
+		"a service without systemd":       {serviceArgs, "", "disk.has-buckets"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHost(t, row.args)
@@ -123,11 +126,10 @@ func TestAnExistingInstallationGainsTheMarker(t *testing.T) {
 func TestADirectoryThatIsEmptyOnPurposeIsServed(t *testing.T) {
 	for name, empty := range map[string]func(*host){
 		"a client deletes the last bucket": func(h *host) { h.must(h.serve(h.delete("dumps"))) },
-		"the trial is reset":               func(h *host) { h.must(os.RemoveAll("trial")) },
-		"the trial gets another directory": func(h *host) { h.args = "/socket other trial/backend" },
+		"the volume is reset":              func(h *host) { h.must(os.RemoveAll("trial")) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newHost(t, "/socket trial/s3 trial/backend")
+			h := newHost(t, "--volume 127.0.0.1:9000 trial")
 			h.must(h.serve(h.create("dumps")))
 			empty(h)
 			h.must(h.serve())

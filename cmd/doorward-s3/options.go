@@ -16,12 +16,10 @@ import (
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/private"
 	"github.com/doorward/doorward/fileserver/shared"
-	"github.com/doorward/doorward/internal/textfile"
 )
 
 const usage = `Usage:
-  doorward-s3 [OPTIONS] SOCKET OBJECTS METADATA   as ` + "`doorward dev --s3`" + ` starts it
-  doorward-s3 --service [OPTIONS] ADDRESS DIR     for the objects of ` + "`doorward dev --s3`" + `, with ACCESSKEY:SECRET on standard input
+  doorward-s3 --service [OPTIONS] ADDRESS DIR     for a directory that belongs to the server, with ACCESSKEY:SECRET on standard input
   doorward-s3 --volume [OPTIONS] ADDRESS DIR      as the Helm chart starts it, with ACCESSKEY:SECRET in DOORWARD_S3_KEY
   doorward-s3 --shared [OPTIONS] SOCKET DIR       for a directory in which users also work from a shell
   doorward-s3 --verify [--strict] DIR             check all objects and versions in the DIR of --service, or in a copy of it
@@ -35,8 +33,6 @@ const minUploadExpiry = time.Minute
 
 // minVersionExpiry keeps a mistyped unit, such as 6m for six months, from removing every old version.
 const minVersionExpiry = 24 * time.Hour
-
-const defaultReserve = 256 << 20
 
 // defaultSnapshotFolders are those of CephFS, NetApp, GPFS and ZFS.
 const defaultSnapshotFolders = ".snap,.snapshot,.snapshots,.zfs"
@@ -56,8 +52,7 @@ type options struct {
 
 // parseOptions writes the usage to log if it is requested, or if the arguments are invalid.
 func parseOptions(args []string, log io.Writer) (*options, error) {
-	o := &options{umask: 0o077} // all files, especially the socket, are private to this user
-	o.server.SocketMode = "0600"
+	o := &options{umask: 0o077} // all files are private to this user
 	flags := flag.NewFlagSet("doorward-s3", flag.ContinueOnError)
 	flags.SetOutput(log)
 	flags.Usage = func() {
@@ -65,19 +60,20 @@ func parseOptions(args []string, log io.Writer) (*options, error) {
 		flags.PrintDefaults()
 	}
 	o.addCommonFlags(flags)
-	count, setArguments := 3, o.setPrivate
+	const count = 2 // arguments after the options
+	var setArguments func([]string) error
 	switch {
 	case len(args) > 0 && args[0] == "--shared":
 		args = args[1:]
-		count, setArguments = 2, o.setShared
+		setArguments = o.setShared
 		o.addSharedFlags(flags)
 	case len(args) > 0 && args[0] == "--service":
 		args = args[1:]
-		count, setArguments = 2, o.setService
+		setArguments = o.setService
 		o.addPrivateFlags(flags)
 	case len(args) > 0 && args[0] == "--volume":
 		args = args[1:]
-		count, setArguments = 2, o.setVolume
+		setArguments = o.setVolume
 		flags.StringVar(&o.generatedKey, "generate-key", "", "`FILE` with the access key, which is generated if it is missing. ADDRESS can then be on a private network of containers")
 		o.addPrivateFlags(flags)
 	default:
@@ -90,6 +86,10 @@ func parseOptions(args []string, log io.Writer) (*options, error) {
 		return nil, err
 	} else if err != nil {
 		return nil, fmt.Errorf("%w: %v", errUsage, err)
+	}
+	if setArguments == nil {
+		flags.Usage()
+		return nil, fmt.Errorf("%w: the first must be --service, --volume, --shared or --verify", errUsage)
 	}
 	if flags.NArg() != count {
 		flags.Usage()
@@ -127,7 +127,7 @@ func (o *options) addCommonFlags(flags *flag.FlagSet) {
 }
 
 func (o *options) addPrivateFlags(flags *flag.FlagSet) {
-	o.private.Reserve = defaultReserve
+	o.private.Reserve = private.DefaultReserve
 	flags.Func("reserve", "reject uploads that would leave less than this `SIZE` free, or than a quarter of the disk if that is less (default 256MiB)", func(text string) (err error) {
 		o.private.Reserve, err = parseSize(text)
 		return err
@@ -151,7 +151,6 @@ func (o *options) addPrivateFlags(flags *flag.FlagSet) {
 
 func (o *options) addSharedFlags(flags *flag.FlagSet) {
 	o.shared.MinUID = 1000
-	o.shared.DecodeText = textfile.Decode
 	o.shared.SnapshotFolders = strings.Split(defaultSnapshotFolders, ",")
 	o.umask = 0o027
 	flags.StringVar(&o.keyFile, "key-file", "", "`FILE` with ACCESSKEY:SECRET; - is standard input. Without it, the server stops when standard input is closed")
@@ -187,11 +186,6 @@ func (o *options) addSharedFlags(flags *flag.FlagSet) {
 	})
 }
 
-func (o *options) setPrivate(args []string) error {
-	o.private.Objects, o.private.Metadata = args[1], args[2]
-	return o.setSocket(args[0])
-}
-
 // setService takes a directory with the folders s3 and backend, as the data directory of `doorward dev --s3` has them.
 // The server has no TLS, so its address must be a loopback address. Containers that share a generated key have their own network.
 func (o *options) setService(args []string) error {
@@ -208,11 +202,8 @@ func (o *options) setService(args []string) error {
 func (o *options) setShared(args []string) error {
 	o.isShared = true
 	o.shared.Dir = args[1]
-	o.server.SocketMode = "0660" // for the gateway's group
-	return o.setSocket(args[0])
-}
-
-func (o *options) setSocket(socket string) error {
+	o.server.SocketMode = 0o660 // for the gateway's group
+	socket := args[0]
 	if !filepath.IsAbs(socket) || strings.Contains(socket, ":") {
 		return fmt.Errorf("socket %q: want an absolute path without a colon", socket) // otherwise it may be parsed as HOST:PORT
 	}

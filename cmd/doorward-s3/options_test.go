@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/doorward/doorward/internal/textfile/textfiletest"
 )
 
 // e2e/install runs the service itself.
@@ -22,7 +20,7 @@ func TestTheServiceNeedsALoopbackAddressAndAKey(t *testing.T) {
 }
 
 // modes has the arguments before and after the options.
-var modes = [][2]string{{"", "/socket objects metadata"}, {"--service", "127.0.0.1:9000 dir"}, {"--shared", "/socket dir"}}
+var modes = [][2]string{{"--volume", "127.0.0.1:9000 dir"}, {"--service", "127.0.0.1:9000 dir"}, {"--shared", "/socket dir"}}
 
 func TestEachModeSyncsAndKeepsUploadsUnlessAnOptionIsSet(t *testing.T) {
 	for _, mode := range modes {
@@ -65,7 +63,6 @@ func FuzzCutComment(f *testing.F) {
 }
 
 func TestTheStartReportsThatSyncingIsOff(t *testing.T) {
-	t.Chdir(".") // versitygw changes it
 	for _, noSync := range []bool{false, true} {
 		var log strings.Builder
 		o := &options{noSync: noSync}
@@ -116,21 +113,6 @@ func TestAnOptionReplacesTheSnapshotFolders(t *testing.T) {
 	for _, list := range []string{"", ".snap,", ".zfs/snapshot", ".snap, .zfs", ".snap .zfs", ".snap;.zfs", "."} {
 		if _, err := parseFolderNames(list); err == nil {
 			t.Errorf("%q is accepted", list)
-		}
-	}
-}
-
-func TestMappedBucketsCanHaveEachFormOfText(t *testing.T) {
-	const text = "# projects\nscans /mnt/scans\n"
-	o, err := parseOptions([]string{"--shared", "/socket", "dir"}, io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	forms := textfiletest.Forms(text)
-	forms["with bare CR"] = []byte(strings.ReplaceAll(text, "\n", "\r"))
-	for name, raw := range forms {
-		if got, err := o.shared.DecodeText(raw); string(got) != text {
-			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
 }

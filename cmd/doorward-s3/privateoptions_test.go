@@ -31,7 +31,7 @@ func TestOptionsOfTheBuiltInServer(t *testing.T) {
 
 		"--expire-versions 365d --expire-versions-in dumps --expire-versions 1d --expire-versions-in logs": "only once",
 	} {
-		for _, form := range []string{"--service %s 127.0.0.1:9000 /data", "%s /socket /objects /metadata"} {
+		for _, form := range []string{"--service %s 127.0.0.1:9000 /data", "--volume %s 127.0.0.1:9000 /data"} {
 			o, err := parseOptions(strings.Fields(fmt.Sprintf(form, line)), io.Discard)
 			got := fmt.Sprint(err)
 			if err == nil {

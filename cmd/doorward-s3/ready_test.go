@@ -1,7 +1,6 @@
 package main
 
 import (
-	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -17,7 +16,6 @@ func TestReadinessFollowsTheBind(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	t.Chdir(".")                       // versitygw changes it
 	dir, err := os.MkdirTemp("", "s3") // short, for a socket
 	check(err)
 	defer os.RemoveAll(dir)
@@ -46,16 +44,6 @@ func TestReadinessFollowsTheBind(t *testing.T) {
 	check(err)
 	wantMessage("nothing")
 
-	socket := filepath.Join(dir, "s")
-	input, parent := io.Pipe()
-	ended := make(chan error, 1)
-	go func() { ended <- run([]string{socket, filepath.Join(dir, "objects"), dir}, input, t.Output()) }()
-	_, err = io.WriteString(parent, "key:secret\n")
-	check(err)
+	startProgram(t, "", t.TempDir(), false)
 	wantMessage("READY=1")
-	conn, err := net.Dial("unix", socket)
-	check(err)
-	conn.Close()
-	parent.Close()
-	check(<-ended)
 }

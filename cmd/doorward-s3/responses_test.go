@@ -21,6 +21,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -77,38 +79,45 @@ func newShortDir(t *testing.T) string {
 	return dir
 }
 
+func findFreeAddress(t *testing.T) string {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	defer listener.Close()
+	return listener.Addr().String()
+}
+
 // session is a client that replaces the IDs of a server with stable names, in both directions.
 type session struct {
 	t      *testing.T
 	client *http.Client
+	pid    int
 	stop   func()
 	ids    []string // ID1 is the first
 }
 
 // startProgram runs a doorward-s3, or with "" this build, on the folders s3 and backend of dir.
 func startProgram(t *testing.T, path, dir string, isShared bool) *session {
-	socket, objects := filepath.Join(dir, "s"), filepath.Join(dir, "s3")
-	args := []string{"--no-sync", socket, objects, filepath.Join(dir, "backend")}
+	network, address := "tcp", findFreeAddress(t)
+	args := []string{"--service", "--no-sync", address, dir}
 	if isShared {
-		args = []string{"--shared", "--no-sync", socket, objects}
-		must(t, os.Mkdir(objects, 0o755))
+		network, address = "unix", filepath.Join(dir, "s")
+		args = []string{"--shared", "--no-sync", "--key-file", "-", address, filepath.Join(dir, "s3")}
+		must(t, os.Mkdir(filepath.Join(dir, "s3"), 0o755))
+		must(t, os.Chmod(filepath.Join(dir, "s3"), 0o755))
 	}
 	command := exec.Command(cmp.Or(path, os.Args[0]), args...)
-	command.Env = []string{asProgram + "=1"}
+	command.Env = []string{asProgram + "=1", "NOTIFY_SOCKET=" + os.Getenv("NOTIFY_SOCKET"), "STATE_DIRECTORY=" + dir + ":" + dir}
+	command.Stdin = strings.NewReader("key:secret\n")
 	command.Stderr = t.Output()
-	input, err := command.StdinPipe()
-	must(t, err)
 	must(t, command.Start())
-	dial := func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", socket) }
-	s := &session{t: t, client: &http.Client{Transport: &http.Transport{DialContext: dial, DisableCompression: true}}}
-	s.stop = func() {
+	dial := func(context.Context, string, string) (net.Conn, error) { return net.Dial(network, address) }
+	s := &session{t: t, pid: command.Process.Pid, client: &http.Client{Transport: &http.Transport{DialContext: dial, DisableCompression: true}}}
+	s.stop = sync.OnceFunc(func() {
 		s.client.CloseIdleConnections()
-		input.Close()
-		_ = command.Wait() // a second call fails
-	}
+		must(t, command.Process.Signal(syscall.SIGTERM))
+		must(t, command.Wait())
+	})
 	t.Cleanup(s.stop)
-	_, err = io.WriteString(input, "key:secret\n")
-	must(t, err)
 	wait.For(t, func() error {
 		conn, err := dial(t.Context(), "", "")
 		if err != nil {

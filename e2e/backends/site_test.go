@@ -182,8 +182,11 @@ func (s *site) createUser(t *testing.T, name, document string) endpoint {
 func TestTheConfinementTestRunsAgainstEveryTrustedServer(t *testing.T) {
 	for _, product := range compat.Tested {
 		name := strings.ToLower(string(product))
+		if product == compat.BuiltIn {
+			name = "built-in"
+		}
 		isBasic := slices.ContainsFunc(stage.BasicServers, func(s stage.BasicServer) bool { return s.Name == name })
-		if servers[name] == nil && !isBasic && product != compat.SharedFiles {
+		if _, isStarted := servers[name]; !isStarted && !isBasic && product != compat.SharedFiles {
 			t.Errorf("%s loses guards by its name, but no confinement test starts it", product)
 		}
 	}

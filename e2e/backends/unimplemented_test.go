@@ -20,14 +20,15 @@ type rejection struct {
 	text      string // part of the body
 }
 
-func TestTheManualNamesTheOperationsThatTheBuiltInServerRejects(t *testing.T) {
+func TestTheManualNamesTheOperationsThatVersitygwRejects(t *testing.T) {
 	t.Parallel()
-	s := startSite(t, "--s3")
+	key := newBackendKey()
+	s := startGateway(t, startVersitygw(t, shortTempDir(t), key).URL, key)
 	s.gateway.do(t, request{method: "PUT", bucket: "lab"})
 	s.gateway.do(t, request{method: "PUT", bucket: "lab", key: "a", body: "1,2\n"})
 	restore := request{method: "POST", bucket: "lab", key: "a", query: pairs("restore", ""), body: "<RestoreRequest><Days>1</Days></RestoreRequest>"}
 	query := request{method: "POST", bucket: "lab", key: "a", query: pairs("select", "", "select-type", "2"), body: selectRequest}
-	checkRejections(t, s.gateway, "the built-in server", []rejection{
+	checkRejections(t, s.gateway, "versitygw", []rejection{
 		{"RestoreObject", restore, http.StatusNotImplemented, "NotImplemented"},
 		{"SelectObjectContent", query, http.StatusOK, "NotImplemented"},
 	})

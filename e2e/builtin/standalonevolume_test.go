@@ -4,7 +4,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -39,9 +38,7 @@ func TestStandaloneAdvisesNoSettingThatItLacks(t *testing.T) {
 			t.Errorf("%s: %s", target, got)
 		}
 	}
-	children, err := exec.Command("ps", "-o", "args", "-ww", "--ppid", strconv.Itoa(s.running.Process.Pid)).Output()
-	s.must(err)
-	s.expect("--expire-versions 30d --expire-versions-in *", string(children))
+	s.expect("versions expire 30 days", s.readLog())
 	s.expect("a number of days", s.failToStart("DOORWARD_EXPIRE_VERSIONS=30"))
 }
 
@@ -49,10 +46,8 @@ func TestStandaloneStartsAgainAfterFSGroup(t *testing.T) {
 	s := newStandalone(t)
 	s.start("DOORWARD_BUCKETS=app")
 	s.expect("200 OK", s.send("s3", "PUT", s.s3+"/app/a", "kept"))
-	for _, socket := range []string{"sidecar.sock", "backend/s3.sock"} {
-		_, err := os.Stat(filepath.Join(s.dir, socket))
-		s.must(err)
-	}
+	_, err := os.Stat(filepath.Join(s.dir, "sidecar.sock"))
+	s.must(err)
 	s.stop()
 	s.must(exec.Command("chmod", "-R", "g+rwX", s.dir).Run())
 	s.start()

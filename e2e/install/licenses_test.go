@@ -86,7 +86,6 @@ func checkLicenses(t *testing.T, text string, linked []string) {
 		"github.com/doorward/doorward": {readWholeFile(t, "../../LICENSE")},
 		"stdlib":                       {"The Go Authors", "Redistributions in binary form"},
 		"github.com/hashicorp/raft":    {"License: MPL-2.0", "Source:  https://pkg.go.dev/github.com/hashicorp/raft@v", "Covered Software"},
-		"github.com/versity/versitygw": {"--- NOTICE ---", "Versity Software", "Tailwind Labs"}, // the last is for embedded files
 	} {
 		for _, part := range parts {
 			if !strings.Contains(sections[module], part) {

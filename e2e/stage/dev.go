@@ -17,7 +17,7 @@ type BuiltIn struct {
 	process *process.Process
 }
 
-// StartBuiltIn runs `doorward dev --s3` with further flags, with its data in config.Dir. The
+// StartBuiltIn runs `doorward dev --s3` with further flags, with its data in config.Dir. With --s3-shared, the
 // program doorward-s3 has to be next to config.Doorward or in PATH.
 func StartBuiltIn(ctx context.Context, config Config, flags ...string) (*BuiltIn, error) {
 	return StartDev(ctx, config, append([]string{"--s3"}, flags...)...)

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/fileserver/internal/servertest"
-	"github.com/doorward/doorward/fileserver/internal/tier"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 var must = servertest.Must

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/doorward/doorward/fileserver/internal/tier"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // exemption starts the comment above a sync whose removal the crash test cannot detect.

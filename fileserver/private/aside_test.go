@@ -16,16 +16,19 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/doorward/doorward/fileserver/durable"
-	"github.com/doorward/doorward/fileserver/internal/tier"
-	"github.com/doorward/doorward/fileserver/internal/wait"
+	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/fileserver/internal/fault"
+	"github.com/doorward/doorward/fileserver/internal/listing"
+	"github.com/doorward/doorward/internal/tier"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // wantNames checks the names at the top of the bucket's directory.
 func (s *server) wantNames(want ...string) {
 	s.t.Helper()
 	var got []string
-	for _, e := range entriesOf(location{bucket: *s.bucket}) {
-		if hidden, _ := isHidden(*s.bucket, e.Name()+"/"); !hidden {
+	for _, e := range entriesOf(inBucket("")) {
+		if hidden, _ := isHidden(inBucket(e.Name() + "/")); !hidden {
 			got = append(got, e.Name())
 		}
 	}
@@ -73,12 +76,15 @@ func TestNoKeyReachesAFileThatWasSetAside(t *testing.T) {
 			read, tags, untag, s.simple.Put(key, ""), s.simple.Delete(key), s.forceRemove(key, id), s.copy(key, "a/b"), s.copy("copy", name),
 			s.putMultipart(key, "x", "", ""), s.putMultipart("copy", "", name, ""),
 		} {
-			if errorCode(err) != "InvalidArgument" {
+			if errorCode(err) != "InvalidURI" {
 				t.Errorf("%s, request %d: %v", name, i, err)
 			}
 		}
-		page, err := s.ListObjectVersions(s.ctx, &s3.ListObjectVersionsInput{Bucket: s.bucket, Prefix: &key, KeyMarker: &key, VersionIdMarker: new(afterNull + id)})
-		if err != nil || len(page.Versions) > 0 {
+		if _, err := s.files.OpenObject(requestFor(key)); fault.Code(err) != "InvalidArgument" {
+			t.Errorf("the backend itself opens %s: %v", name, err)
+		}
+		page, err := s.files.listDirectly(listing.Query{Prefix: key, After: key}, afterNull+id)
+		if err != nil || len(page.Entries) > 0 {
 			t.Errorf("%s lists %v: %v", name, page, err)
 		}
 	}
@@ -106,7 +112,7 @@ func TestLocksAndExpiryApplyToAFileThatWasSetAside(t *testing.T) {
 		}
 		s.expire(day)
 		s.wantNames("a")
-		if exists(dirs.versionsOf(location{"bucket", "a"}).path()) {
+		if exists(dirs.versionsOf(inBucket("a")).path()) {
 			t.Error("the expiry has left versions")
 		}
 	})
@@ -220,7 +226,7 @@ func TestTheSearchOfAFolderExcludesRenames(t *testing.T) {
 	files := openIn(t, newLayout(t, withXattrs), durable.Off, t.Output())
 	var isExcluded atomic.Bool
 	files.store = pausingStore{files.store, func(at location) {
-		if unlock := files.entries.tryLock("bucket/dir"); unlock != nil {
+		if unlock := files.entries.tryLock(inBucket("dir").path()); unlock != nil {
 			unlock()
 		} else if at.key == "dir/a"+asideSuffix {
 			isExcluded.Store(true)
@@ -259,9 +265,9 @@ func TestNoReadOrListingMissesAFileThatIsBeingSetAside(t *testing.T) {
 			}
 		})
 		for n := next.Load(); n < count; n = next.Load() {
-			page, err := s.files.ListObjects(s.ctx, &s3.ListObjectsInput{Bucket: s.bucket, Prefix: new(keyOf(n)), Delimiter: new("/"), MaxKeys: new(int32(9))})
-			if err != nil || len(page.Contents) != 1 {
-				t.Errorf("file %d is listed %d times: %v", n, len(page.Contents), err)
+			page, err := s.files.listDirectly(listing.Query{Prefix: keyOf(n), Delimiter: "/"})
+			if err != nil || len(page.Entries) != 1 {
+				t.Errorf("file %d is listed %d times: %v", n, len(page.Entries), err)
 			}
 		}
 		clients.Wait()
@@ -272,12 +278,12 @@ func TestAFileIsNotSetAsideWhileItIsBeingLocked(t *testing.T) {
 	s := startLocked(t, newLayout(t, withXattrs))
 	id := s.put("a", "x", "")
 	uploaded, writers := make(chan error, 1), &s.files.writers
-	must(t, s.files.changeVersion(location{"bucket", "a"}, id, func(version *file) error {
+	must(t, s.files.changeVersion(call.Name{Bucket: "bucket", Key: "a", Version: id}, func(version *file) error {
 		go func() { uploaded <- s.simple.Put("a/b", "y") }()
 		wait.For(t, func() error {
 			writers.mu.Lock()
 			defer writers.mu.Unlock()
-			if len(uploaded) == 0 && writers.locks["bucket/a"].users == 1 {
+			if len(uploaded) == 0 && writers.locks[inBucket("a").path()].users == 1 {
 				return errors.New("the upload has not reached the file")
 			}
 			return nil

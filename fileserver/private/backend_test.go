@@ -11,7 +11,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
-	"github.com/doorward/doorward/fileserver/internal/tier"
+	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestCopies(t *testing.T) {
@@ -100,7 +101,7 @@ func TestSuspendedVersioningLosesNoVersion(t *testing.T) {
 		s.want("a", "", "two [] map[]")
 		s.remove("a", "")
 		s.want("a", version, "one [] map[]")
-		if versions, markers := s.versions("a"); len(versions) != 1 || !slices.Equal(markers, []string{nullVersion}) {
+		if versions, markers := s.versions("a"); len(versions) != 1 || !slices.Equal(markers, []string{call.NullVersion}) {
 			t.Errorf("versions %v and delete markers %v, want %s and null", versions, markers, version)
 		}
 	})
@@ -263,7 +264,7 @@ func TestADeletionNamesOnlyItsOwnVersion(t *testing.T) {
 	s.put("a", "kept", "")
 	_, err := s.DeleteObject(s.ctx, &s3.DeleteObjectInput{Bucket: s.bucket, Key: new("a"), VersionId: new("01ARZ3NDEKTSV4RRFFQ69G5FAV")})
 	must(t, err)
-	s.want("a", nullVersion, "kept [] map[]")
+	s.want("a", call.NullVersion, "kept [] map[]")
 }
 
 func TestLocksArriveWithTheirObject(t *testing.T) {
@@ -299,10 +300,10 @@ func TestANullVersionCanBeHeldAndReleased(t *testing.T) {
 		ObjectLockConfiguration: &types.ObjectLockConfiguration{ObjectLockEnabled: types.ObjectLockEnabledEnabled}})
 	must(t, err)
 	for _, row := range [][2]string{{"ON", "AccessDenied"}, {"OFF", ""}} {
-		_, err = s.PutObjectLegalHold(s.ctx, &s3.PutObjectLegalHoldInput{Bucket: s.bucket, Key: new("a"), VersionId: new(nullVersion),
+		_, err = s.PutObjectLegalHold(s.ctx, &s3.PutObjectLegalHoldInput{Bucket: s.bucket, Key: new("a"), VersionId: new(call.NullVersion),
 			LegalHold: &types.ObjectLockLegalHold{Status: types.ObjectLockLegalHoldStatus(row[0])}})
 		must(t, err)
-		_, err = s.DeleteObject(s.ctx, &s3.DeleteObjectInput{Bucket: s.bucket, Key: new("a"), VersionId: new(nullVersion)})
+		_, err = s.DeleteObject(s.ctx, &s3.DeleteObjectInput{Bucket: s.bucket, Key: new("a"), VersionId: new(call.NullVersion)})
 		s.simple.WantCode(err, row[1])
 	}
 	s.want("a", "", "NoSuchKey")

@@ -1,98 +1,89 @@
 package private
 
 import (
-	"context"
-	"encoding/json"
 	"os"
 	"path/filepath"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/versity/versitygw/backend"
-	"github.com/versity/versitygw/s3response"
-
+	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/checksum"
 	"github.com/doorward/doorward/fileserver/internal/multipart"
 )
 
-// CompleteMultipartUpload succeeds only if the upload has become the object. A retry waits for the running completion.
-func (b *Backend) CompleteMultipartUpload(_ context.Context, in *s3.CompleteMultipartUploadInput) (out s3response.CompleteMultipartUploadResult, version string, _ error) {
-	object := location{*in.Bucket, aws.ToString(in.Key)}
+// CompleteUpload implements [fileserver.Backend].
+func (b *Backend) CompleteUpload(r *call.Request, in *multipart.Completion) (*call.Object, error) {
+	object := b.dirs.locate(r.Name)
 	if err := checkKey(object.key); err != nil {
-		return out, "", err
+		return nil, err
 	}
-	defer b.writers.lock(object.uploads().child(*in.UploadId).path())()
-	u, err := b.loadUpload(object, *in.UploadId)
+	defer b.writers.lock(object.uploads().child(in.Upload).path())()
+	u, err := b.loadUpload(object, in.Upload)
 	if ignoreRejection(err) != nil {
-		return out, "", err
+		return nil, err
 	}
-	var content multipart.Content
 	created, failure := b.findCompleted(object, in)
 	if created != nil {
-		content = multipart.Content{ETag: created.etag(), Checksum: created.attributes.checksum()}
-		version = string(created.attributes[versionIDAttribute])
 		// Not observable: it matters only if the process ended during the first attempt, and the power fails after the retry.
 		err = b.disk.SyncNearest(filepath.Dir(object.path()))
 	} else if err == nil {
-		content, version, err = b.assemble(u, object, in)
+		created, err = b.assemble(u, object, in)
 	} else if failure != nil { // the upload may be missing because it is complete
 		err = failure
 	}
 	if err == nil && u != nil {
 		err = b.removeUploadLocked(u.location)
 	}
-	return multipart.NewResult(in, content), version, explain(err)
+	if err != nil {
+		return nil, explain(err)
+	}
+	return created.summarize(), nil
 }
 
 // findCompleted returns the object if an earlier attempt of this completion has created it.
-func (b *Backend) findCompleted(object location, in *s3.CompleteMultipartUploadInput) (*file, error) {
+func (b *Backend) findCompleted(object location, in *multipart.Completion) (*file, error) {
 	current, _, err := b.openObject(object, "", false)
-	if err != nil || !multipart.IsRetry(in, current.origin().UploadID, current.etag()) {
+	if err != nil || !in.IsRetry(current.origin().UploadID, current.etag()) {
 		return nil, ignoreRejection(err)
 	}
 	return current, nil
 }
 
 // assemble copies the parts to a draft, and publishes it.
-func (b *Backend) assemble(u *upload, object location, in *s3.CompleteMultipartUploadInput) (content multipart.Content, version string, err error) {
-	conditions := writeConditions{in.IfMatch, in.IfNoneMatch}
-	if err := b.precheckTarget(object, conditions); err != nil {
-		return content, "", err
+func (b *Backend) assemble(u *upload, object location, in *multipart.Completion) (*file, error) {
+	if err := b.precheckTarget(object, in.Conditions); err != nil {
+		return nil, err
 	}
-	content, all, err := b.describeObject(u, in)
+	all, err := b.describeObject(u, in)
 	if err != nil {
-		return content, "", err
+		return nil, err
 	}
 	draft := object.newDraft()
 	defer b.discard(draft)
 	assembled, err := b.writeDraft(draft, all, func(f *os.File) error {
-		for _, listed := range in.MultipartUpload.Parts {
-			if err := appendFile(f, u.part(*listed.PartNumber).path(), b.reserve); err != nil {
+		for _, listed := range in.Parts {
+			if err := appendFile(f, u.part(listed.Number).path(), b.reserve); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
 	if err != nil {
-		return content, "", err
+		return nil, err
 	}
-	err = b.publish(assembled, object, conditions)
-	return content, string(all[versionIDAttribute]), err
+	return assembled, b.publish(assembled, object, in.Conditions)
 }
 
 // defaultKind is the checksum of an object whose upload names no algorithm.
-var defaultKind = checksum.Sum{Algorithm: checksum.Default, Type: string(types.ChecksumTypeFullObject)}
+var defaultKind = checksum.Sum{Algorithm: checksum.Default, Type: checksum.FullObject}
 
-// describeObject checks a completion, and returns the description and the attributes of its object.
-func (b *Backend) describeObject(u *upload, in *s3.CompleteMultipartUploadInput) (multipart.Content, attributes, error) {
+// describeObject checks a completion, and returns the attributes of its object.
+func (b *Backend) describeObject(u *upload, in *multipart.Completion) (attributes, error) {
 	var parts []multipart.Content
 	var entries []byte
 	kind, hasTables := u.attributes.checksum(), true
-	if given := checksum.In(in).Algorithm; kind.Algorithm == "" && given == checksum.Default {
+	if kind.Algorithm == "" && in.Checksum.Algorithm == checksum.Default {
 		kind = defaultKind
 	}
-	content, err := multipart.Check(in, kind, func(number int32) (multipart.Content, error) {
+	content, err := in.Check(kind, func(number int32) (multipart.Content, error) {
 		f, err := b.loadPart(u.part(number))
 		if err != nil {
 			return multipart.Content{}, err
@@ -106,19 +97,16 @@ func (b *Backend) describeObject(u *upload, in *s3.CompleteMultipartUploadInput)
 		content.Checksum, err = multipart.Combine(defaultKind, parts)
 	}
 	if err != nil {
-		return content, nil, err
+		return nil, err
 	}
 	all := u.attributes.only(uploadAttributes...)
 	all[etagAttribute] = []byte(content.ETag)
-	all[checksumsAttribute], err = json.Marshal(content.Checksum.Stored())
-	if err != nil {
-		return content, nil, err
-	}
-	all[partsAttribute], err = backend.MarshalMpUploadMetadata(backend.MpUploadMetadata{UploadID: *in.UploadId, Parts: endsOf(parts)}, false)
+	all[checksumsAttribute] = content.Checksum.Stored()
+	all[partsAttribute], err = origin{UploadID: in.Upload, Parts: endsOf(parts)}.pack()
 	if err == nil && hasTables {
 		err = b.addTable(all, entries)
 	}
-	return content, all, err
+	return all, err
 }
 
 // endsOf returns the offset at which each part ends.

@@ -10,7 +10,7 @@ import (
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/fileserver/internal/modeltest"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
-	"github.com/doorward/doorward/fileserver/internal/tier"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestConformance(t *testing.T) {

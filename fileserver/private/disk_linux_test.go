@@ -17,7 +17,7 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
-	"github.com/doorward/doorward/fileserver/internal/wait"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 const testReserve = 32 << 20
@@ -39,9 +39,9 @@ func startOnDisk(t *testing.T) *diskSite {
 }
 
 func (s *diskSite) start(t *testing.T) {
-	t.Chdir(".")
 	files, err := Open(Config{Objects: s.dirs.objects, Metadata: s.dirs.metadata, Log: t.Output(), Reserve: testReserve})
 	must(t, err)
+	t.Chdir(s.dirs.objects)
 	s.server = serve(t, files)
 }
 

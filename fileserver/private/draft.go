@@ -87,7 +87,7 @@ func (b *Backend) discard(draft location) {
 	if _, err := os.Lstat(draft.path()); err == nil { // on a failed disk, even the removal of a missing file fails
 		b.recordRemoval(draft.path(), os.RemoveAll(draft.path()))
 	}
-	_ = b.store.DeleteAttributes(draft.bucket, draft.key)
+	_ = b.store.forget(draft)
 }
 
 // place makes a draft the file at target, which belongs to object. The caller is the only writer of target.
@@ -151,7 +151,7 @@ func (b *Backend) unlink(target, object location) error {
 	if err != nil {
 		return err
 	}
-	if err := b.store.DeleteAttributes(target.bucket, target.key); err != nil {
+	if err := b.store.forget(target); err != nil {
 		return err
 	}
 	b.prune(target)

@@ -22,7 +22,7 @@ func (b *Backend) ExpireUploads(ctx context.Context, cutoff time.Time) {
 	if cutoff.IsZero() {
 		return
 	}
-	for dir := range allUploads() {
+	for dir := range b.allUploads() {
 		if ctx.Err() != nil {
 			return
 		}
@@ -52,8 +52,8 @@ func (b *Backend) expireUpload(dir location, cutoff time.Time) {
 	if err != nil || !info.ModTime().Before(cutoff) {
 		return
 	}
-	key, _ := b.store.RetrieveAttribute(nil, dir.bucket, filepath.Dir(dir.key), keyAttribute) // only for the log
-	name := fmt.Sprintf("upload %s of %q", filepath.Base(dir.key), dir.bucket+"/"+string(key))
+	key, _ := b.store.get(dir.child(".."), keyAttribute) // only for the log
+	name := fmt.Sprintf("upload %s of %q", filepath.Base(dir.key), dir.bucketName()+"/"+string(key))
 	err = b.removeUploadLocked(dir)
 	b.recordRemoval(dir.path(), err)
 	if err != nil {

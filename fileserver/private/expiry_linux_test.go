@@ -19,7 +19,7 @@ func TestPartsThatCannotBeRemovedAreReportedUntilTheyAreGone(t *testing.T) {
 	c, _ := servertest.Serve(t, files, servertest.NewConfig(servertest.NewSocket(t)))
 	must(t, c.MakeBucket())
 	u := c.Begin("a").SendAll("part")
-	busy := location{"bucket", "a"}.uploads().child(u.ID).child("busy").path()
+	busy := inBucket("a").uploads().child(u.ID).child("busy").path()
 	must(t, os.Mkdir(busy, 0o700))
 	must(t, unix.Mount("tmpfs", busy, "tmpfs", 0, "")) // not even root can remove a mount point
 	must(t, u.Abort())

@@ -5,16 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"syscall"
-
-	"github.com/versity/versitygw/backend/meta"
-	"github.com/versity/versitygw/backend/posix"
 
 	"github.com/doorward/doorward/fileserver/durable"
 )
@@ -29,10 +24,7 @@ const (
 const pendingRecord = "@inode-"
 
 // fileStore emulates extended attributes with a tree of JSON files that mirrors the objects.
-//
-// versitygw has such a store too, but there an upload inherits the tags and the delete marker of
-// the object that it replaces, and keys collide with the store's own file names. TestStoresAgree
-// compares this store with extended attributes.
+// TestStoresAgree compares it with extended attributes.
 type fileStore struct {
 	dirs layout
 	disk durable.Syncer
@@ -42,14 +34,6 @@ type fileStore struct {
 
 func newFileStore(dirs layout, disk durable.Syncer) *fileStore {
 	return &fileStore{dirs: dirs, disk: disk}
-}
-
-// dataPath returns the absolute path of a file. For a noncurrent version, bucket is absolute.
-func (s *fileStore) dataPath(bucket, object string) string {
-	if filepath.IsAbs(bucket) {
-		return filepath.Join(bucket, object)
-	}
-	return filepath.Join(s.dirs.objects, bucket, object)
 }
 
 // mirror returns the directory for the attributes of a data path. Names that start with @ get a
@@ -66,14 +50,14 @@ func (s *fileStore) mirror(path string) string {
 }
 
 // load returns the record of an existing file or directory, and the attributes in it.
-func (s *fileStore) load(bucket, object string) (record string, _ attributes, _ error) {
-	path := s.dataPath(bucket, object)
+func (s *fileStore) load(at location) (record string, _ attributes, _ error) {
+	path := at.path()
 	info, err := os.Stat(path)
 	if err != nil {
 		return "", nil, err
 	}
 	pending, record := s.recordsOf(path, info)
-	if info.IsDir() && object != "" && !strings.HasPrefix(object, posix.MetaTmpDir+"/") {
+	if info.IsDir() && at.key != "" && !strings.HasPrefix(at.key, workDir+"/") {
 		pending = record // no rename creates this folder, but it can get the inode of a file whose record a crash has left
 	}
 	all := attributes{}
@@ -127,11 +111,11 @@ func (s *fileStore) move(from, to location) error {
 	if err != nil {
 		return err
 	}
-	_, all, err := s.load(from.bucket, from.key)
+	_, all, err := s.load(from)
 	if err != nil {
 		return err
 	}
-	pending, record := s.recordsOf(s.dataPath(to.bucket, to.key), info)
+	pending, record := s.recordsOf(to.path(), info)
 	if err := saveRecord(s.disk, pending, all); err != nil {
 		return err
 	}
@@ -142,7 +126,7 @@ func (s *fileStore) move(from, to location) error {
 	if err := s.disk.SyncPath(filepath.Dir(to.path())); err != nil {
 		return err
 	}
-	return errors.Join(os.Rename(pending, record), s.removeRecordsLocked(s.dataPath(from.bucket, from.key)))
+	return errors.Join(os.Rename(pending, record), s.removeRecordsLocked(from.path()))
 }
 
 func (s *fileStore) link(from, draft location) error {
@@ -155,70 +139,64 @@ func (s *fileStore) link(from, draft location) error {
 	if err := os.Link(from.path(), draft.path()); err != nil {
 		return err
 	}
-	return saveRecord(durable.Off, filepath.Join(s.mirror(s.dataPath(draft.bucket, draft.key)), fileRecord), all)
+	return saveRecord(durable.Off, filepath.Join(s.mirror(draft.path()), fileRecord), all)
 }
 
 func (s *fileStore) valueFolder() string { return filepath.Join(s.dirs.attributeFiles(), "values") }
 
 func (s *fileStore) loadAll(at location, _ ...string) (attributes, error) {
-	_, all, err := s.load(at.bucket, at.key)
+	_, all, err := s.load(at)
 	return all, err
 }
 
-func (s *fileStore) RetrieveAttribute(_ *os.File, bucket, object, attribute string) ([]byte, error) {
-	_, all, err := s.load(bucket, object)
+func (s *fileStore) get(at location, attribute string) ([]byte, error) {
+	_, all, err := s.load(at)
 	if err != nil {
 		return nil, err
 	}
 	value, ok := all[attribute]
 	if !ok {
-		return nil, meta.ErrNoSuchKey
+		return nil, errNoAttribute
 	}
 	return value, nil
 }
 
-func (s *fileStore) ListAttributes(bucket, object string) ([]string, error) {
-	_, all, err := s.load(bucket, object)
-	return slices.Sorted(maps.Keys(all)), err
-}
-
-func (s *fileStore) StoreAttribute(_ *os.File, bucket, object, attribute string, value []byte) error {
+func (s *fileStore) set(at location, attribute string, value []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	record, all, err := s.load(bucket, object)
+	record, all, err := s.load(at)
 	if err != nil {
 		return err
 	}
 	all[attribute] = value
-	return saveRecord(s.diskFor(location{bucket, object}), record, all)
+	return saveRecord(s.diskFor(at), record, all)
 }
 
-func (s *fileStore) DeleteAttribute(bucket, object, attribute string) error {
+func (s *fileStore) remove(at location, attribute string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	record, all, err := s.load(bucket, object)
+	record, all, err := s.load(at)
 	if err != nil {
 		return err
 	}
 	if _, ok := all[attribute]; !ok {
-		return meta.ErrNoSuchKey
+		return nil
 	}
 	delete(all, attribute)
-	return saveRecord(s.diskFor(location{bucket, object}), record, all)
+	return saveRecord(s.diskFor(at), record, all)
 }
 
-// DeleteAttributes follows the removal of a file or directory, and so of everything below it.
-func (s *fileStore) DeleteAttributes(bucket, object string) error {
+func (s *fileStore) forget(at location) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	path := s.dataPath(bucket, object)
+	path := at.path()
 	if taken, err := isTaken(path); taken || err != nil { // a concurrent request has created it again
 		return err
 	}
 	if taken, err := isTaken(s.mirror(path)); !taken {
 		return err
 	}
-	disk := s.diskFor(location{bucket, object})
+	disk := s.diskFor(at)
 	if err := disk.SyncNearest(filepath.Dir(path)); err != nil { // otherwise a crash could restore the file without its record
 		return err
 	}
@@ -238,11 +216,10 @@ func (s *fileStore) removeRecordsLocked(path string) error {
 	return err
 }
 
-// RenameObject follows the renaming of a multipart upload's directory.
-func (s *fileStore) RenameObject(bucket, oldObject, newObject string) error {
+func (s *fileStore) renameUpload(from, to location) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := os.Rename(s.mirror(s.dataPath(bucket, oldObject)), s.mirror(s.dataPath(bucket, newObject))); !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Rename(s.mirror(from.path()), s.mirror(to.path())); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

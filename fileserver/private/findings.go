@@ -65,7 +65,6 @@ func (b *Backend) diagnoseDisk() (code, cause string) {
 	return fileserver.DiskSpaceLow, b.reserve.findShortage(usage, (usage.Used+usage.Free)/lowShare, usage.inodes/lowShare)
 }
 
-// testDisk uses absolute paths, because the working directory would survive a detached mount.
 func (b *Backend) testDisk() error {
 	usage, err := readUsage(b.dirs.objects)
 	b.usage.Store(usage)

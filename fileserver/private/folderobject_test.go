@@ -3,6 +3,8 @@ package private
 import (
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/fileserver/internal/call"
 )
 
 func TestARepeatedUploadLeavesALockedFolderObjectUnchanged(t *testing.T) {
@@ -13,7 +15,7 @@ func TestARepeatedUploadLeavesALockedFolderObjectUnchanged(t *testing.T) {
 		s.put("bare/", "", "")
 		must(t, s.setHold("held/", "", "ON"))
 		must(t, s.setHold("bare/", "", "ON"))
-		must(t, s.setRetention("retained/", nullVersion, day))
+		must(t, s.setRetention("retained/", call.NullVersion, day))
 		s.put("source/", "", "k="+strings.Repeat("c", 200))
 		for key, want := range map[string]string{"held/": " [k=first] map[note:k=first]", "retained/": " [k=first] map[note:k=first]", "bare/": " [] map[]"} {
 			s.put(key, "", "k=second")
@@ -22,7 +24,7 @@ func TestARepeatedUploadLeavesALockedFolderObjectUnchanged(t *testing.T) {
 			s.want(key, "", want)
 			must(t, s.copy(key, "source/"))
 			s.want(key, "", want)
-			s.wantLocked(key, nullVersion)
+			s.wantLocked(key, call.NullVersion)
 		}
 
 		must(t, s.setHold("held/", "", "OFF"))

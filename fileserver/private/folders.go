@@ -8,9 +8,6 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/versity/versitygw/backend/meta"
-	"github.com/versity/versitygw/backend/posix"
-
 	"github.com/doorward/doorward/fileserver/durable"
 )
 
@@ -18,8 +15,8 @@ import (
 func (b *Backend) prune(removed location) {
 	b.folders.Lock()
 	defer b.folders.Unlock()
-	dir := location{removed.bucket, filepath.Dir(filepath.Clean(removed.key))}
-	for dir.key != "." && dir.key != "/" && dir.key != posix.MetaTmpDir && dir.key != posix.MetaTmpMultipartDir && b.removeFolderLocked(dir) {
+	dir := removed.with(filepath.Dir(filepath.Clean(removed.key)))
+	for dir.key != "." && dir.key != "/" && dir.key != workDir && dir.key != uploadsDir && b.removeFolderLocked(dir) {
 		dir.key = filepath.Dir(dir.key)
 	}
 }
@@ -47,7 +44,7 @@ func (b *Backend) pruneContent(dir location) bool {
 			return true
 		}
 		child := dir.child(entries[0].Name())
-		if child.key != posix.MetaTmpDir && (!entries[0].IsDir() || !b.pruneTree(child)) {
+		if child.key != workDir && (!entries[0].IsDir() || !b.pruneTree(child)) {
 			return false
 		}
 	}
@@ -63,7 +60,7 @@ func (b *Backend) removeUnlistedFolders(bucket location) {
 			return err
 		case !e.IsDir():
 			return errFound
-		case key == posix.MetaTmpDir:
+		case key == workDir:
 			return fs.SkipDir
 		}
 		folders = append(folders, bucket.child(key))
@@ -75,13 +72,13 @@ func (b *Backend) removeUnlistedFolders(bucket location) {
 	b.folders.Lock()
 	defer b.folders.Unlock()
 	for _, dir := range folders {
-		if _, err := b.store.RetrieveAttribute(nil, dir.bucket, dir.key, etagAttribute); !errors.Is(err, meta.ErrNoSuchKey) {
+		if _, err := b.store.get(dir, etagAttribute); !errors.Is(err, errNoAttribute) {
 			return
 		}
 	}
 	for _, dir := range slices.Backward(folders) {
 		if syscall.Rmdir(dir.path()) == nil {
-			_ = b.store.DeleteAttributes(dir.bucket, dir.key) // a leftover has no ETag, so it has no effect
+			_ = b.store.forget(dir) // a leftover has no ETag, so it has no effect
 		}
 	}
 }
@@ -89,15 +86,14 @@ func (b *Backend) removeUnlistedFolders(bucket location) {
 // removeFolderLocked removes an empty folder, unless it is an object or was prepared in a shell. It reports whether the
 // folder is gone.
 func (b *Backend) removeFolderLocked(dir location) bool {
-	_, err := b.store.RetrieveAttribute(nil, dir.bucket, dir.key, etagAttribute)
+	_, err := b.store.get(dir, etagAttribute)
 	if errors.Is(err, fs.ErrNotExist) {
 		return true
 	}
-	isInBucket := !filepath.IsAbs(dir.bucket)
-	if !errors.Is(err, meta.ErrNoSuchKey) || isInBucket && isPrepared(dir.path()) || syscall.Rmdir(dir.path()) != nil {
+	if !errors.Is(err, errNoAttribute) || !dir.isNoncurrent && isPrepared(dir.path()) || syscall.Rmdir(dir.path()) != nil {
 		return false
 	}
-	_ = b.store.DeleteAttributes(dir.bucket, dir.key) // a leftover has no ETag, so it has no effect
+	_ = b.store.forget(dir) // a leftover has no ETag, so it has no effect
 	return true
 }
 

@@ -12,12 +12,11 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/versity/versitygw/backend/meta"
-	"github.com/versity/versitygw/s3response"
-
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/fileserver/internal/condition"
+	"github.com/doorward/doorward/fileserver/internal/listing"
+	"github.com/doorward/doorward/fileserver/internal/multipart"
 	"github.com/doorward/doorward/fileserver/internal/payload"
 )
 
@@ -48,7 +47,7 @@ func TestNoFailedCallOfAStartRemovesALock(t *testing.T) {
 				}
 				files := openIn(t, dirs, durable.Off, t.Output())
 				defer files.Shutdown()
-				if _, err := files.deleteObject(&s3.DeleteObjectInput{Bucket: s.bucket, Key: new("a"), VersionId: &id}, true); err != errLocked {
+				if err := files.deleteObject(&call.Deletion{Bucket: "bucket", Key: "a", Version: id}, true); err != errLocked {
 					t.Fatalf("after call %d has failed, the deletion of a locked version returns %v", n, err)
 				}
 			})
@@ -92,12 +91,12 @@ func TestAnUnreadableWitnessIsKept(t *testing.T) {
 
 // recordingStore has the names of the attributes that it has received.
 type recordingStore struct {
-	meta.MetadataStorer
+	attributeStore
 	Names []string
 }
 
-func (s *recordingStore) StoreAttribute(_ *os.File, path, _, name string, _ []byte) error {
-	s.Names = append(s.Names, path+" "+name)
+func (s *recordingStore) set(at location, name string, _ []byte) error {
+	s.Names = append(s.Names, at.path()+" "+name)
 	return nil
 }
 
@@ -141,32 +140,30 @@ func TestNoFailedCallGivesAPartOfTheTruth(t *testing.T) {
 		must(t, completed.Complete(1))
 		must(t, os.Symlink(t.TempDir(), "bucket/link"))
 		makeZFSControl(t, "bucket/.zfs")
-		b, ctx, limit := s.files, t.Context(), new(int32(10))
+		b := s.files
 		for name, request := range map[string]func() (any, error){
-			"ListBuckets": func() (any, error) {
-				return b.ListBuckets(ctx, s3response.ListBucketsInput{IsAdmin: true, MaxBuckets: *limit})
-			},
-			"ListObjectsV2": func() (any, error) {
-				return b.ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: s.bucket, MaxKeys: limit})
-			},
-			"ListObjectsV2 with a delimiter": func() (any, error) {
-				return b.ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: s.bucket, MaxKeys: limit, Delimiter: new("/")})
-			},
-			"ListObjectVersions within a key": func() (any, error) {
-				return b.ListObjectVersions(ctx, &s3.ListObjectVersionsInput{Bucket: s.bucket, MaxKeys: limit, KeyMarker: new("d/a"), VersionIdMarker: &marker})
-			},
-			"ListMultipartUploads": func() (any, error) {
-				return b.ListMultipartUploads(ctx, &s3.ListMultipartUploadsInput{Bucket: s.bucket, MaxUploads: limit})
-			},
+			"ListBuckets":                     func() (any, error) { return b.ListBuckets(nil) },
+			"ListObjectsV2":                   func() (any, error) { return b.listDirectly(listing.Query{}) },
+			"ListObjectsV2 with a delimiter":  func() (any, error) { return b.listDirectly(listing.Query{Delimiter: "/"}) },
+			"ListObjectVersions within a key": func() (any, error) { return b.listDirectly(listing.Query{After: "d/a", IsMarker: true}, marker) },
+			"ListMultipartUploads":            func() (any, error) { return b.ListUploads(requestFor(""), "") },
 			"ListParts": func() (any, error) {
-				return b.ListParts(ctx, &s3.ListPartsInput{Bucket: s.bucket, Key: &open.Key, UploadId: &open.ID, MaxParts: limit})
+				parts, err := b.OpenParts(&call.Request{Bucket: "bucket", Key: open.Key, Upload: open.ID})
+				if err != nil {
+					return nil, err
+				}
+				part, _, err := parts.Load(2)
+				return part, err
 			},
 			"a repeated completion": func() (any, error) {
-				out, _, err := b.CompleteMultipartUpload(ctx, completed.Completion(1))
-				return out, err
+				o, err := b.CompleteUpload(requestFor(completed.Key), &multipart.Completion{Upload: completed.ID, Parts: []multipart.Listed{{Number: 1, ETag: completed.ETags[1]}}})
+				if err != nil {
+					return nil, err
+				}
+				return []any{o.ETag, o.Version, o.Checksum}, nil
 			},
-			"a symbolic link": func() (any, error) { return nil, checkPath("bucket/link/a") },
-			"a snapshot":      func() (any, error) { return nil, checkPath("bucket/.zfs/a") },
+			"a symbolic link": func() (any, error) { return nil, b.CheckRequest(requestFor("link/a")) },
+			"a snapshot":      func() (any, error) { return nil, b.CheckRequest(requestFor(".zfs/a")) },
 		} {
 			wantAllOrError(t, name, fileCalls, request)
 		}
@@ -177,12 +174,12 @@ func TestAFailedStatIsNoConflict(t *testing.T) {
 	s := startWithBucket(t, newLayout(t, withXattrs))
 	b := s.files
 	put := func(key string) error {
-		body := payload.New(strings.NewReader(""), new(int64(0)), &s3.PutObjectInput{}, "CRC32")
-		_, err := b.put(location{"bucket", key}, attributes{}, body, writeConditions{})
+		body := payload.Body{Reader: strings.NewReader("")}
+		_, err := b.put(inBucket(key), attributes{}, body, condition.Write{})
 		return err
 	}
 	create := func() error {
-		return b.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: new("other"), CreateBucketConfiguration: &types.CreateBucketConfiguration{}}, []byte("{}"))
+		return b.CreateBucket(&call.Request{Bucket: "other"}, call.Bucket{})
 	}
 	for name, write := range map[string]func() error{
 		"a new bucket":            create,
@@ -210,8 +207,7 @@ func TestNoFailedStatRemovesAPreparedFolder(t *testing.T) {
 	must(t, os.Chmod("bucket/inbox", fs.ModeSetgid|0o770))
 	s.put("inbox/a", "content", "")
 	failEachCall(t, statCalls, func() error {
-		_, err := s.files.deleteObject(&s3.DeleteObjectInput{Bucket: s.bucket, Key: new("inbox/a")}, false)
-		return err
+		return s.files.deleteObject(&call.Deletion{Bucket: "bucket", Key: "inbox/a"}, false)
 	}, func(n int, _ error) {
 		if !exists("bucket/inbox") {
 			t.Fatalf("the folder is removed if stat %d fails", n)

@@ -9,8 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-
-	"github.com/versity/versitygw/backend/posix"
 )
 
 // inProgressSuffix ends the name that releases up to c7902439 gave an upload during its completion: ID.ETAG.inprogress.
@@ -18,16 +16,15 @@ const inProgressSuffix = ".inprogress"
 
 // removeLeftovers repairs what a crash has left, before the first request.
 func (b *Backend) removeLeftovers() error {
-	b.discardDrafts(location{bucket: lockDir})
-	for bucket := range foldersIn(location{}) {
-		for _, top := range []string{bucket.key, filepath.Join(b.dirs.versions(), bucket.key)} {
-			b.discardDrafts(location{top, posix.MetaTmpDir})
-		}
-		b.finishIntents(location{bucket.key, posix.MetaTmpDir})
+	b.discardDrafts(location{bucket: b.dirs.objects, key: lockDir})
+	for bucket := range b.allBuckets() {
+		b.discardDrafts(bucket.with(workDir))
+		b.discardDrafts(b.dirs.versionsIn(bucket.bucketName()).with(workDir))
+		b.finishIntents(bucket.with(workDir))
 	}
-	for dir := range allUploads() {
+	for dir := range b.allUploads() {
 		if err := b.reopenUpload(dir); err != nil && !errors.Is(err, syscall.EROFS) {
-			return fmt.Errorf("restore the interrupted upload %s: %w", filepath.Join(b.dirs.objects, dir.path()), err)
+			return fmt.Errorf("restore the interrupted upload %s: %w", dir.path(), err)
 		}
 	}
 	return nil
@@ -48,7 +45,7 @@ func (b *Backend) finishIntents(dir location) {
 			continue
 		}
 		if err := b.finishIntent(intent); err != nil {
-			fmt.Fprintf(b.log, "doorward-s3: cannot finish the interrupted upload of a folder object in %q: %v\n", dir.bucket, err)
+			fmt.Fprintf(b.log, "doorward-s3: cannot finish the interrupted upload of a folder object in %q: %v\n", dir.bucketName(), err)
 		}
 	}
 }
@@ -63,17 +60,28 @@ func (b *Backend) reopenUpload(dir location) error {
 	if taken, err := isTaken(reopened.path()); taken || err != nil { // a late part has created the folder again
 		return err
 	}
-	if err := b.store.RenameObject(dir.bucket, dir.key, reopened.key); err != nil {
+	if err := b.store.renameUpload(dir, reopened); err != nil {
 		return err
 	}
 	return os.Rename(dir.path(), reopened.path())
 }
 
-// allUploads yields the folder of each unfinished upload. It reads no folder with objects.
-func allUploads() iter.Seq[location] {
+// allBuckets yields each folder among the buckets, whatever its name.
+func (b *Backend) allBuckets() iter.Seq[location] {
 	return func(yield func(location) bool) {
-		for bucket := range foldersIn(location{}) {
-			for ofKey := range foldersIn(location{bucket.key, posix.MetaTmpMultipartDir}) {
+		for dir := range foldersIn(location{bucket: b.dirs.objects}) {
+			if !yield(b.dirs.bucket(dir.key)) {
+				return
+			}
+		}
+	}
+}
+
+// allUploads yields the folder of each unfinished upload. It reads no folder with objects.
+func (b *Backend) allUploads() iter.Seq[location] {
+	return func(yield func(location) bool) {
+		for bucket := range b.allBuckets() {
+			for ofKey := range foldersIn(bucket.with(uploadsDir)) {
 				for dir := range foldersIn(ofKey) {
 					if !yield(dir) {
 						return
@@ -96,7 +104,7 @@ func foldersIn(dir location) iter.Seq[location] {
 
 // entriesOf returns nothing for a folder that cannot be read, or whose path in the served directory has a symbolic link.
 func entriesOf(dir location) []fs.DirEntry {
-	if !filepath.IsAbs(dir.bucket) && checkPath(dir.path()) != nil {
+	if !dir.isNoncurrent && checkPath(dir) != nil {
 		return nil
 	}
 	entries, _ := os.ReadDir(filepath.Clean(dir.path()))

@@ -9,7 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/doorward/doorward/fileserver/internal/servertest"
-	"github.com/doorward/doorward/fileserver/internal/wait"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 func TestTheStartRemovesDraftsAndReopensUploads(t *testing.T) {
@@ -19,11 +19,11 @@ func TestTheStartRemovesDraftsAndReopensUploads(t *testing.T) {
 		u := s.simple.Begin("a").SendAll("new")
 		s.stop()
 
-		object := location{"bucket", "a"}
+		object := inBucket("a")
 		dir := object.uploads().child(u.ID)
-		interrupted := location{dir.bucket, dir.key + ".0123-1" + inProgressSuffix}
+		interrupted := dir.with(dir.key + ".0123-1" + inProgressSuffix)
 		must(t, os.Rename(dir.path(), interrupted.path()))
-		must(t, newFileStore(dirs, nil).RenameObject("bucket", dir.key, interrupted.key))
+		must(t, newFileStore(dirs, nil).renameUpload(dir, interrupted))
 		drafts := []string{object.newDraft().path(), dirs.versionsOf(object).newDraft().path(), filepath.Join(lockDir, draftPrefix+"bucket", "x")}
 		for _, draft := range drafts {
 			must(t, os.MkdirAll(filepath.Dir(draft), 0o700))
@@ -45,7 +45,7 @@ func TestTheStartRemovesDraftsAndReopensUploads(t *testing.T) {
 func TestEmptyFoldersOfACrashBlockNothing(t *testing.T) {
 	forEachStore(t, func(t *testing.T, dirs layout) {
 		s := startWithBucket(t, dirs)
-		for _, dir := range []string{"bucket/a/b/c", "bucket/d/e", dirs.versionsOf(location{"bucket", "a"}).path()} {
+		for _, dir := range []string{"bucket/a/b/c", "bucket/d/e", dirs.versionsOf(inBucket("a")).path()} {
 			must(t, os.MkdirAll(dir, 0o700))
 		}
 		s.put("a", "x", "")
@@ -61,7 +61,7 @@ func TestACopyOfTheCurrentVersionIsNoVersion(t *testing.T) {
 		s.setVersioning(types.BucketVersioningStatusEnabled)
 		s.put("a", "one", "")
 		two := s.put("a", "two", "")
-		must(t, os.WriteFile(dirs.versionsOf(location{"bucket", "a"}).child(two).path(), []byte("two"), 0o600))
+		must(t, os.WriteFile(dirs.versionsOf(inBucket("a")).child(two).path(), []byte("two"), 0o600))
 		if versions, _ := s.versions("a"); len(versions) != 2 {
 			t.Errorf("the versions are %v, want two", versions)
 		}

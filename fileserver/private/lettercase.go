@@ -6,14 +6,12 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/versity/versitygw/backend/posix"
-	"github.com/versity/versitygw/s3err"
-
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 	"github.com/doorward/doorward/fileserver/internal/spelling"
 )
 
-var errOtherSpelling = s3err.APIError{Code: "KeyConflict", HTTPStatusCode: http.StatusConflict, Description: spelling.Conflict}
+var errOtherSpelling = fault.New("KeyConflict", http.StatusConflict, spelling.Conflict)
 
 // spellings keeps a key from reaching the file of another on a disk that ignores letter case, as that of a Mac does by default.
 // It is nil on any other disk.
@@ -38,7 +36,7 @@ func (s *spellings) check(object location) error {
 
 // findMissing is [spellings.check], and also returns the first path that the disk lacks, or "".
 func (s *spellings) findMissing(object location) (string, error) {
-	if s == nil || object.isNoncurrent() || strings.HasPrefix(object.key, posix.MetaTmpDir+"/") {
+	if s == nil || object.isNoncurrent || strings.HasPrefix(object.key, workDir+"/") {
 		return "", nil
 	}
 	path := object.bucket

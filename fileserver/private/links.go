@@ -3,28 +3,24 @@ package private
 import (
 	"errors"
 	"io/fs"
-	"net/http"
-	"net/url"
 	"os"
 	"path"
 	"strings"
 	"syscall"
 
-	"github.com/gofiber/fiber/v3"
-	"github.com/versity/versitygw/backend"
-	"github.com/versity/versitygw/backend/posix"
-	"github.com/versity/versitygw/s3err"
-
+	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
-// checkPath rejects a path below the served directory that contains a symbolic link, which can lead out of the bucket, or
-// a special file such as a FIFO, which blocks. The request opens the path later, so this does not stop a user who swaps a
-// folder during the request. Package shared does.
-func checkPath(name string) error {
-	var prefix string
-	for segment := range strings.SplitSeq(path.Clean("/" + name)[1:], "/") {
-		prefix = path.Join(prefix, segment)
+// checkPath rejects a path in a bucket that contains a symbolic link, which can lead out of the bucket, or a special file such as a
+// FIFO, which blocks. The request opens the path later, so this does not stop a user who swaps a folder during the request.
+// Package shared does.
+func checkPath(at location) error {
+	prefix := at.bucket
+	for segment := range strings.FieldsFuncSeq(path.Clean("/"+at.key), func(c rune) bool { return c == '/' }) {
+		prefix += "/" + segment
 		info, err := os.Lstat(prefix)
 		if durable.IsMissing(err) || isUnusableName(err) || errors.Is(err, fs.ErrPermission) {
 			return nil // the request reports it, or creates the rest
@@ -32,14 +28,19 @@ func checkPath(name string) error {
 		if err != nil {
 			return err
 		}
-		if !isFileOrFolder(info.Mode()) {
-			return s3err.APIError{Code: "AccessDenied", HTTPStatusCode: http.StatusForbidden,
-				Description: "The path contains a symbolic link or a special file, which the S3 server does not use."}
+		if err := checkKind(info); err != nil {
+			return err
 		}
-		if isZFSControl(info) {
-			return s3err.APIError{Code: "AccessDenied", HTTPStatusCode: http.StatusForbidden,
-				Description: "The folder .zfs has the snapshots of the file system, which the S3 server does not serve. Choose another key."}
-		}
+	}
+	return nil
+}
+
+func checkKind(info fs.FileInfo) error {
+	if !isFileOrFolder(info.Mode()) {
+		return fault.AccessDenied("The path contains a symbolic link or a special file, which the S3 server does not use.")
+	}
+	if isZFSControl(info) {
+		return fault.AccessDenied("The folder .zfs has the snapshots of the file system, which the S3 server does not serve. Choose another key.")
 	}
 	return nil
 }
@@ -54,25 +55,21 @@ func isZFSControl(info fs.FileInfo) bool {
 
 func isFileOrFolder(mode fs.FileMode) bool { return mode.IsRegular() || mode.IsDir() }
 
-// CheckRequest applies [checkPath] to the object, the source of a copy, the folder of a listing
-// and the folder for temporary files.
-func (b *Backend) CheckRequest(c fiber.Ctx) error {
-	object, _ := url.PathUnescape(string(c.Request().URI().PathOriginal())) // versitygw rejects an invalid path
-	bucket, _, _ := strings.Cut(strings.TrimPrefix(object, "/"), "/")
-	names := []string{object}
-	if c.Method() != http.MethodGet && c.Method() != http.MethodHead {
-		names = append(names, path.Join(bucket, posix.MetaTmpMultipartDir))
+// CheckRequest applies the rules of [checkPath] to the bucket, to the object, and for a write to the folder for temporary files.
+func (b *Backend) CheckRequest(r *call.Request) error {
+	object := b.dirs.locate(r.Name)
+	info, err := os.Lstat(object.bucket)
+	if durable.IsMissing(err) || err == nil && info.Mode().IsRegular() {
+		return b.reportMissing(object)
 	}
-	if folder, _ := path.Split(c.Query("prefix")); folder != "" {
-		names = append(names, path.Join(bucket, folder))
+	if err != nil {
+		return err
 	}
-	if bucket, key, _, err := backend.ParseCopySource(c.Get("X-Amz-Copy-Source")); err == nil {
-		names = append(names, path.Join(bucket, key))
+	if err := checkKind(info); err != nil {
+		return err
 	}
-	for _, name := range names {
-		if err := checkPath(name); err != nil {
-			return err
-		}
+	if err := checkPath(object); err != nil || r.Operation.Has(s3.Reads) {
+		return err
 	}
-	return nil
+	return checkPath(object.with(uploadsDir))
 }

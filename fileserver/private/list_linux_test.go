@@ -7,11 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/versity/versitygw/s3response"
 	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/listing"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
 )
 
@@ -37,12 +36,12 @@ func TestAnUnreadableObjectFailsItsListing(t *testing.T) {
 	must(t, os.WriteFile("bucket/from-a-shell", nil, 0))
 	must(t, os.Chmod("bucket/d/a", 0))
 	for _, row := range []struct{ prefix, delimiter, want string }{{"", "", "fails"}, {"d/", "/", "fails"}, {"", "/", "1 1"}, {"from", "", "1 0"}} {
-		var page s3response.ListObjectsV2Result
+		var page listing.Page
 		err := withoutCapabilities(func() (err error) {
-			page, err = s.files.ListObjectsV2(s.ctx, &s3.ListObjectsV2Input{Bucket: s.bucket, Prefix: &row.prefix, Delimiter: &row.delimiter, MaxKeys: new(int32(10))})
+			page, err = s.files.listDirectly(listing.Query{Prefix: row.prefix, Delimiter: row.delimiter})
 			return err
 		})
-		got := fmt.Sprint(len(page.Contents), len(page.CommonPrefixes))
+		got := fmt.Sprint(len(page.Entries), len(page.Prefixes))
 		if err != nil {
 			got = "fails"
 		}
@@ -51,7 +50,7 @@ func TestAnUnreadableObjectFailsItsListing(t *testing.T) {
 		}
 	}
 	err := withoutCapabilities(func() error {
-		_, err := s.files.ListObjectVersions(s.ctx, &s3.ListObjectVersionsInput{Bucket: s.bucket, MaxKeys: new(int32(10))})
+		_, err := s.files.listDirectly(listing.Query{}, "")
 		return err
 	})
 	if err == nil || !strings.Contains(log.String(), dirs.objects+"/bucket/d/a") {
@@ -76,8 +75,8 @@ func TestUnreadableFoldersStopNoStartAndHideNoBucket(t *testing.T) {
 				return err
 			}
 			defer files.Shutdown()
-			list, err := files.ListBuckets(s.ctx, s3response.ListBucketsInput{IsAdmin: true, MaxBuckets: 10})
-			if all := list.Buckets.Bucket; len(all) != 1 || all[0].Name != "bucket" {
+			all, err := files.ListBuckets(nil)
+			if len(all) != 1 || all[0] != "bucket" {
 				t.Errorf("the buckets are %v", all)
 			}
 			return err
@@ -97,9 +96,9 @@ func TestOnlyLostAndFoundIsOmittedWhenItCannotBeRead(t *testing.T) {
 			must(t, os.Chmod("bucket/"+step.closed, 0))
 			defer os.Chmod("bucket/"+step.closed, 0o700)
 		}
-		page, err := s.files.ListObjectsV2(s.ctx, &s3.ListObjectsV2Input{Bucket: s.bucket, MaxKeys: new(int32(10))})
-		if got := fmt.Sprint(len(page.Contents), err != nil); got != step.want {
-			t.Errorf("with %q closed, the listing has %d keys: %v", step.closed, len(page.Contents), err)
+		page, err := s.files.listDirectly(listing.Query{})
+		if got := fmt.Sprint(len(page.Entries), err != nil); got != step.want {
+			t.Errorf("with %q closed, the listing has %d keys: %v", step.closed, len(page.Entries), err)
 		}
 	}
 }

@@ -1,15 +1,10 @@
 package private
 
 import (
-	"context"
 	"slices"
 	"strings"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/versity/versitygw/s3response"
-
+	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/listing"
 )
 
@@ -17,39 +12,25 @@ import (
 var noncurrentAttributes = []string{etagAttribute, stampAttribute, checksumsAttribute, deleteMarkerAttribute}
 
 // versionPage collects the versions and delete markers of a page.
-type versionPage struct {
-	walker
-	versions []s3response.ObjectVersion
-	markers  []types.DeleteMarkerEntry
-	lastKey  string
-	next     string // the version marker after the last entry
-}
+type versionPage struct{ walker }
 
-func (b *Backend) ListObjectVersions(_ context.Context, in *s3.ListObjectVersionsInput) (s3response.ListVersionsResult, error) {
-	var p versionPage
-	out, _, err := listing.Walk(func(page *listing.Page) error {
-		add := func(current *file) error { return p.addVersions(current, "") }
-		p.walker = walker{Backend: b, page: page, bucket: *in.Bucket, hasMarkers: true, add: add}
-		if err := p.continueKey(in); err != nil {
-			return err
-		}
-		return p.walk()
-	}).ListObjectVersions(in)
-	out.Versions, out.DeleteMarkers = p.versions, p.markers
-	if *out.IsTruncated && *out.NextKeyMarker == p.lastKey {
-		out.NextVersionIdMarker = &p.next
+// ListVersions implements [fileserver.Versioning].
+func (b *Backend) ListVersions(r *call.Request, page *listing.Page, afterVersion string) error {
+	p := versionPage{walker{Backend: b, page: page, bucket: b.dirs.bucket(r.Bucket), hasMarkers: true}}
+	p.add = func(current *file) error { return p.addVersions(current, "") }
+	if err := p.continueKey(page.After, afterVersion); err != nil {
+		return err
 	}
-	return out, err
+	return p.walk()
 }
 
 // continueKey adds the remaining versions of the key with which the previous page has ended.
-func (p *versionPage) continueKey(in *s3.ListObjectVersionsInput) error {
-	key, id := aws.ToString(in.KeyMarker), aws.ToString(in.VersionIdMarker)
-	isListed := strings.HasPrefix(key, aws.ToString(in.Prefix)) && p.page.CommonPrefix(key) == ""
+func (p *versionPage) continueKey(key, id string) error {
+	isListed := strings.HasPrefix(key, p.page.Prefix) && p.page.CommonPrefix(key) == ""
 	if id == "" || !isListed || checkKey(key) != nil {
 		return nil
 	}
-	if err := checkPath(p.bucket + "/" + key); err != nil {
+	if err := checkPath(p.bucket.with(key)); err != nil {
 		return ignoreRejection(err)
 	}
 	return p.visitObject(key, func(current *file) error { return p.addVersions(current, id) })
@@ -65,7 +46,7 @@ func (p *versionPage) addVersions(current *file, after string) error {
 	defer folder.close()
 	ids = slices.Insert(ids, 0, current.versionID())
 	follows := parseVersionMarker(ids, after)
-	null := slices.Index(ids, nullVersion)
+	null := slices.Index(ids, call.NullVersion)
 	for i, id := range ids {
 		if !follows(i) {
 			continue
@@ -75,19 +56,18 @@ func (p *versionPage) addVersions(current *file, after string) error {
 			version, err = folder.load(id)
 		}
 		if version != nil {
-			err = p.addVersion(current.key, version)
+			err = p.addVersion(current.key, version, formatVersionMarker(ids, i, null))
 		}
 		if err != nil {
 			return err
 		}
-		p.lastKey, p.next = current.key, formatVersionMarker(ids, i, null)
 	}
 	return nil
 }
 
 // afterNull starts a version marker that lies after the null version, and ends with the next ID. The ID of the last entry would not
 // show that position once a client has deleted the entry.
-const afterNull = nullVersion + "-"
+const afterNull = call.NullVersion + "-"
 
 // formatVersionMarker takes the indexes of the last entry, and of the null version or -1.
 func formatVersionMarker(ids []string, last, null int) string {
@@ -107,27 +87,19 @@ func parseVersionMarker(ids []string, marker string) (follows func(int) bool) {
 		return func(i int) bool { return i > at }
 	}
 	if next, ok := strings.CutPrefix(marker, afterNull); ok {
-		return func(i int) bool { return ids[i] != nullVersion && ids[i] <= next }
+		return func(i int) bool { return ids[i] != call.NullVersion && ids[i] <= next }
 	}
-	return func(i int) bool { return marker != nullVersion && (ids[i] == nullVersion || ids[i] < marker) }
+	return func(i int) bool { return marker != call.NullVersion && (ids[i] == call.NullVersion || ids[i] < marker) }
 }
 
-func (p *versionPage) addVersion(key string, f *file) error {
-	if err := p.page.Reserve(key); err != nil {
+// addVersion takes the marker with which a page would continue after the version.
+func (p *versionPage) addVersion(key string, f *file, next string) error {
+	e := f.list(key)
+	e.Version = f.versionID()
+	e.IsLatest = !f.isNoncurrent
+	if err := p.page.Add(e); err != nil {
 		return err
 	}
-	v := s3response.ObjectVersion{
-		Key: &key, VersionId: new(f.versionID()), IsLatest: new(!f.isNoncurrent()), LastModified: new(f.modified()),
-		Size: new(f.size()), ETag: new(f.etag()), StorageClass: types.ObjectVersionStorageClassStandard,
-	}
-	if !f.isObject() {
-		p.markers = append(p.markers, types.DeleteMarkerEntry{Key: v.Key, VersionId: v.VersionId, IsLatest: v.IsLatest, LastModified: v.LastModified})
-		return nil
-	}
-	if sum := f.attributes.checksumKind(); sum.Algorithm != "" {
-		v.ChecksumAlgorithm = []types.ChecksumAlgorithm{types.ChecksumAlgorithm(sum.Algorithm)}
-		v.ChecksumType = types.ChecksumType(sum.Type)
-	}
-	p.versions = append(p.versions, v)
+	p.page.NextVersion = next
 	return nil
 }

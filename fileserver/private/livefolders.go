@@ -30,7 +30,7 @@ func (w *walker) visitPrefix(key, prefix string) error {
 
 // search returns [errFound] at the first object at or below a key.
 func (w *walker) search(key string) error {
-	at := location{w.bucket, key}
+	at := w.bucket.with(key)
 	unlock := w.swaps.share(at)
 	f, err := w.loadFile(at, etagAttribute, deleteMarkerAttribute)
 	unlock()
@@ -58,7 +58,7 @@ func (w *walker) searchEntries(dir location) error {
 		entries, err = f.ReadDir(searchBatch)
 		for _, e := range entries {
 			key := dir.key + listing.NameOf(e, asideSuffix)
-			hidden, err := isHidden(w.bucket, key)
+			hidden, err := isHidden(w.bucket.with(key))
 			if err == nil && !hidden {
 				err = w.search(key)
 			}

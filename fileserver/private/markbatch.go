@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"io/fs"
 	"path/filepath"
+	"strings"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-
-	"github.com/doorward/doorward/fileserver/internal/condition"
+	"github.com/doorward/doorward/fileserver/internal/call"
 )
 
 // Requests ignore a draft, and a noncurrent version with the ID of the current one. So a batch prepares both for all of its keys in
@@ -25,16 +23,16 @@ type markBatch struct {
 
 // marking is a deletion that lacks only the rename of its marker.
 type marking struct {
-	*deletion
+	*call.Deletion
 	current, marker *file
 }
 
 // markAll gives an outcome to the entries that only add a delete marker. It leaves every other entry, and every obstacle, to
 // [Backend.deleteObject].
-func (b *Backend) markAll(bucket string, all []*deletion) {
-	var locked []*deletion
+func (b *Backend) markAll(bucket location, all []*call.Deletion) {
+	var locked []*call.Deletion
 	for _, d := range selectMarkable(all) {
-		if unlock := b.writers.tryLock(d.object().path()); unlock != nil { // two batches that wait could deadlock
+		if unlock := b.writers.tryLock(bucket.with(d.Key).path()); unlock != nil { // two batches that wait could deadlock
 			defer unlock()
 			locked = append(locked, d)
 		}
@@ -50,27 +48,24 @@ func (b *Backend) markAll(bucket string, all []*deletion) {
 	m.publishAllLocked()
 }
 
-func (d *deletion) object() location { return location{*d.Bucket, aws.ToString(d.Key)} }
-
 // selectMarkable omits a key with several entries, because their order matters.
-func selectMarkable(all []*deletion) (selected []*deletion) {
-	entries := map[location]int{}
+func selectMarkable(all []*call.Deletion) (selected []*call.Deletion) {
+	entries := map[string]int{}
 	for _, d := range all {
-		entries[d.object()]++
+		entries[d.Key]++
 	}
 	for _, d := range all {
-		object := d.object()
-		if aws.ToString(d.VersionId) == "" && entries[object] == 1 && !object.isFolder() && checkKey(object.key) == nil {
+		if d.Version == "" && entries[d.Key] == 1 && !strings.HasSuffix(d.Key, "/") && checkKey(d.Key) == nil {
 			selected = append(selected, d)
 		}
 	}
 	return selected
 }
 
-func (m *markBatch) prepareLocked(d *deletion) error {
-	object := d.object()
-	if dir := filepath.Dir(object.path()); !m.checked[dir] {
-		if err := checkPath(dir); err != nil {
+func (m *markBatch) prepareLocked(d *call.Deletion) error {
+	object := m.dirs.locate(d.Name)
+	if dir := filepath.Dir(object.key); !m.checked[dir] {
+		if err := checkPath(object.with(dir)); err != nil {
 			return err
 		}
 		m.checked[dir] = true
@@ -79,7 +74,7 @@ func (m *markBatch) prepareLocked(d *deletion) error {
 	if current == nil {
 		return cmp.Or(err, fs.ErrNotExist)
 	}
-	if err := condition.CheckDeletion(current.etag(), current.modified(), current.size(), &d.DeleteObjectInput); err != nil {
+	if err := d.Conditions.Check(current.etag(), current.modified(), current.size()); err != nil {
 		return err
 	}
 	if err := m.linkNoncurrent(current, m.pending); err != nil {
@@ -104,11 +99,11 @@ func (m *markBatch) publishAllLocked() {
 	failure := m.flush(m.pending)
 	folders := unsynced{}
 	for _, p := range m.prepared {
-		p.err = failure
+		p.Err = failure
 		if failure == nil {
-			p.err = m.swapIn(p.marker.location, p.current.stored, p.current.location)
+			p.Err = m.swapIn(p.marker.location, p.current.stored, p.current.location)
 		}
-		if p.err != nil {
+		if p.Err != nil {
 			m.discard(p.marker.location)
 			continue
 		}
@@ -116,7 +111,8 @@ func (m *markBatch) publishAllLocked() {
 	}
 	failure = m.flush(folders)
 	for _, p := range m.prepared {
-		p.err = cmp.Or(p.err, failure)
-		p.out = &s3.DeleteObjectOutput{DeleteMarker: new(true), VersionId: new(p.marker.versionID())}
+		p.Err = cmp.Or(p.Err, failure)
+		p.IsMarker = true
+		p.Affected = p.marker.versionID()
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
-	"github.com/doorward/doorward/fileserver/internal/wait"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // fillBatch uploads keys, and returns the entries that delete them, and their version IDs.
@@ -43,7 +43,7 @@ func TestABatchSyncsAllVersionsBeforeItsFirstRename(t *testing.T) {
 	})
 	s.removeBatch(entries)
 	for _, key := range keys {
-		object := location{"bucket", key}
+		object := inBucket(key)
 		dir := s.files.dirs.versionsOf(object).path()
 		for _, name := range []string{object.path(), dir, filepath.Dir(dir)} {
 			if !slices.ContainsFunc(before, func(synced string) bool { return strings.HasSuffix(synced, name) }) {
@@ -62,7 +62,7 @@ func TestABatchSyncsAllVersionsBeforeItsFirstRename(t *testing.T) {
 func TestABatchHoldsNoLockWhileItWaitsForAnother(t *testing.T) {
 	s, _ := startWithDisk(t)
 	entries, _ := s.fillBatch("a", "busy", "z")
-	unlock := sync.OnceFunc(s.files.writers.lock(location{"bucket", "busy"}.path()))
+	unlock := sync.OnceFunc(s.files.writers.lock(inBucket("busy").path()))
 	var batch sync.WaitGroup
 	defer batch.Wait()
 	defer unlock()
@@ -82,7 +82,7 @@ func TestABatchDeletesNothingIfAVersionCannotBeSynced(t *testing.T) {
 	entries, ids := s.fillBatch("a", "b")
 	s.simple.ExpectFaults()
 	setDisk(func(f *os.File) error {
-		if f.Name() == s.files.dirs.versionsOf(location{"bucket", "b"}).path() {
+		if f.Name() == s.files.dirs.versionsOf(inBucket("b")).path() {
 			return syscall.EIO
 		}
 		return nil

@@ -10,8 +10,6 @@ import (
 	"regexp"
 	"syscall"
 	"time"
-
-	"github.com/versity/versitygw/backend/meta"
 )
 
 // Release 1bbb8c3f stored each attribute of PATH in the file attributes/PATH/meta/NAME. PATH is
@@ -22,7 +20,7 @@ var legacyVersionPath = regexp.MustCompile(`/versions/([^/]+(?:/[0-9a-f]{2}){3}/
 
 // copyLegacyAttributes copies the attributes of every existing bucket, object, version and
 // multipart upload into store. It leaves the source unchanged, so it can be repeated after a crash.
-func copyLegacyAttributes(dirs layout, store meta.MetadataStorer) error {
+func copyLegacyAttributes(dirs layout, store attributeStore) error {
 	root := dirs.legacyAttributes()
 	if taken, err := isTaken(root); !taken {
 		return err
@@ -49,7 +47,7 @@ func copyLegacyAttributes(dirs layout, store meta.MetadataStorer) error {
 }
 
 // copyLegacyDirectory copies the attribute files in dir to the file or directory at path.
-func copyLegacyDirectory(dir, path string, store meta.MetadataStorer) error {
+func copyLegacyDirectory(dir, path string, store attributeStore) error {
 	data, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil // left over from a deleted object
@@ -79,7 +77,7 @@ func copyLegacyDirectory(dir, path string, store meta.MetadataStorer) error {
 		if err != nil {
 			return err
 		}
-		if err := store.StoreAttribute(nil, path, "", entry.Name(), value); err != nil {
+		if err := store.set(location{bucket: path}, entry.Name(), value); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 	}

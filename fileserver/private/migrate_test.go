@@ -15,7 +15,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/versity/versitygw/backend/meta"
+	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/call"
 )
 
 // legacyArchive is a data directory that release 1bbb8c3f wrote with testdata/write-1bbb8c3f.sh.
@@ -29,7 +31,7 @@ func extractLegacyData(t *testing.T, dirs layout, preserveTimes bool) {
 func setXattrs(t *testing.T, path string, header *tar.Header) {
 	for record, value := range header.PAXRecords {
 		if name, ok := strings.CutPrefix(record, "SCHILY.xattr.user."); ok {
-			must(t, meta.XattrMeta{}.StoreAttribute(nil, path, "", name, []byte(value)))
+			must(t, unix.Setxattr(path, xattrPrefix+name, []byte(value), 0))
 		}
 	}
 }
@@ -87,7 +89,7 @@ func checkLegacyData(s *server) {
 	if len(versions) != 3 {
 		t.Fatalf("versions of a: %v, want 3", versions)
 	}
-	s.want("a", nullVersion, "a0 [n=0] map[]")
+	s.want("a", call.NullVersion, "a0 [n=0] map[]")
 	s.want("a", versions[0], "a1 [n=1] map[]")
 	s.want("a", versions[1], "a2 [n=2] map[]")
 	s.want("deleted", "", "NoSuchKey")
@@ -153,7 +155,7 @@ func TestFallbackIsChosenAndReported(t *testing.T) {
 func TestLostExtendedAttributesStopTheStart(t *testing.T) {
 	dirs := newLayout(t, withXattrs)
 	startServer(t, dirs).stop()
-	must(t, meta.XattrMeta{}.DeleteAttribute(dirs.versions(), "", markerAttribute))
+	must(t, unix.Removexattr(dirs.versions(), xattrPrefix+markerAttribute))
 	if _, err := openAttributes(dirs, nil, io.Discard); err == nil || !strings.Contains(err.Error(), "cp -a") {
 		t.Fatalf("got %v, want an error that names the remedy", err)
 	}

@@ -1,36 +1,26 @@
 package private
 
 import (
-	"context"
-	"encoding/json"
+	"cmp"
 	"net/http"
-	"strings"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/valyala/fasthttp"
-	"github.com/versity/versitygw/s3err"
+	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
-// retention is the value of [retentionAttribute].
-type retention struct {
-	Mode            types.ObjectLockRetentionMode
-	RetainUntilDate time.Time
-}
+const lockedMessage = "Access Denied because object protected by object lock." // as at S3, because clients search for it
 
 var (
-	errLocked       = s3err.GetAPIError(s3err.ErrObjectLocked)
-	errLockedByRule = s3err.APIError{Code: errLocked.Code, HTTPStatusCode: errLocked.HTTPStatusCode,
-		Description: errLocked.Description + " The version has no retention of its own, so the default retention of the bucket applies."}
-	errNoLock = s3err.APIError{Code: "NoSuchObjectLockConfiguration", HTTPStatusCode: http.StatusNotFound,
-		Description: "The specified object does not have a ObjectLock configuration."}
+	errLocked       = fault.AccessDenied(lockedMessage)
+	errLockedByRule = fault.AccessDenied(lockedMessage + " The version has no retention of its own, so the default retention of the bucket applies.")
+	errNoLock       = fault.New("NoSuchObjectLockConfiguration", http.StatusNotFound, "The version has no such lock.")
 )
 
 // lockChange is the removal of a version, or a new retention for it.
 type lockChange struct {
-	retention *retention // nil for a removal
-	bypasses  bool       // governance mode
+	retention *call.Retention // nil for a removal
+	bypasses  bool            // governance mode
 }
 
 // checkLock is the one decision whether Object Lock permits a change. The caller holds the writer's lock of the key.
@@ -42,17 +32,17 @@ func (s settings) checkLock(version *file, change lockChange, now time.Time) err
 	if wanted == nil && hold != nil && string(hold) != flagOff {
 		return errLocked
 	}
-	var present retention
+	var present call.Retention
 	if err := version.attributes.decode(retentionAttribute, &present); err != nil {
 		return err
 	}
 	denial := errLocked
 	if s.isRuleFor(version) { // unlike S3: earlier releases stored no default retention, and a moved bucket has lost it
-		present = s.retentionFrom(later(version.modified(), aws.ToTime(s.lock.CreatedAt)))
+		present = s.retentionFrom(later(version.modified(), s.lock.CreatedAt))
 		denial = errLockedByRule
 	}
 	hasEnded := !now.Before(present.RetainUntilDate)
-	isBypassed := change.bypasses && present.Mode == types.ObjectLockRetentionModeGovernance
+	isBypassed := change.bypasses && present.Mode == call.Governance
 	isExtended := wanted != nil && wanted.Mode == present.Mode && !wanted.RetainUntilDate.Before(present.RetainUntilDate)
 	if hasEnded || isBypassed || isExtended {
 		return nil
@@ -72,85 +62,72 @@ func (s settings) isRuleFor(version *file) bool {
 	return s.lock.DefaultRetention != nil && version.isObject() && !version.isFolder() && version.attributes[retentionAttribute] == nil
 }
 
-func (s settings) retentionFrom(start time.Time) retention {
-	rule := s.lock.DefaultRetention
-	return retention{rule.Mode, start.UTC().Truncate(time.Second).AddDate(int(aws.ToInt32(rule.Years)), 0, int(aws.ToInt32(rule.Days)))}
-}
-
-// bypassesGovernance trusts the header, for which the gateway requires s3:BypassGovernanceRetention.
-func bypassesGovernance(ctx context.Context) bool {
-	return strings.EqualFold(string(ctx.(*fasthttp.RequestCtx).Request.Header.Peek("X-Amz-Bypass-Governance-Retention")), "true")
-}
-
-// isPrecheck reports whether a handler of versitygw reads a lock to decide about a write itself. It would decide wrongly, and
-// outside the key's lock, so it finds no lock.
-func isPrecheck(ctx context.Context) bool { return !ctx.(*fasthttp.RequestCtx).IsGet() }
-
-func (b *Backend) GetObjectLockConfiguration(ctx context.Context, bucket string) ([]byte, error) {
-	if isPrecheck(ctx) {
-		return nil, s3err.GetAPIError(s3err.ErrObjectLockConfigurationNotFound)
-	}
-	return b.Posix.GetObjectLockConfiguration(ctx, bucket)
+func (s settings) retentionFrom(start time.Time) call.Retention {
+	rule, none := s.lock.DefaultRetention, new(0)
+	end := start.UTC().Truncate(time.Second).AddDate(*cmp.Or(rule.Years, none), 0, *cmp.Or(rule.Days, none))
+	return call.Retention{Mode: rule.Mode, RetainUntilDate: end}
 }
 
 // loadLockSettings fails for a bucket without Object Lock.
 func (b *Backend) loadLockSettings(bucket string) (settings, error) {
-	s, err := b.loadSettings(bucket)
+	s, err := b.loadSettings(b.dirs.bucket(bucket))
 	if err == nil && !s.lock.Enabled {
-		return s, s3err.GetAPIError(s3err.ErrMissingObjectLockConfiguration)
+		return s, fault.ErrLockDisabled
 	}
 	return s, err
 }
 
-func (b *Backend) readLock(object location, id, attribute string) (value []byte, err error) {
-	if _, err := b.loadLockSettings(object.bucket); err != nil {
+// readLock returns the attributes of a version that has a lock of one kind.
+func (b *Backend) readLock(name call.Name, attribute string) (attributes, error) {
+	if _, err := b.loadLockSettings(name.Bucket); err != nil {
 		return nil, err
 	}
-	all, err := b.readAttributes(object, id)
+	all, err := b.readAttributes(name)
 	if err == nil && all[attribute] == nil {
 		return nil, errNoLock
 	}
-	return all[attribute], err
+	return all, err
 }
 
-func (b *Backend) GetObjectRetention(ctx context.Context, bucket, key, id string) ([]byte, error) {
-	if isPrecheck(ctx) {
-		return nil, s3err.GetAPIError(s3err.ErrNoSuchObjectLockConfiguration)
+// ReadRetention implements [fileserver.Versioning].
+func (b *Backend) ReadRetention(r *call.Request) (own call.Retention, _ error) {
+	all, err := b.readLock(r.Name, retentionAttribute)
+	if err == nil {
+		err = all.decode(retentionAttribute, &own)
 	}
-	return b.readLock(location{bucket, key}, id, retentionAttribute)
+	return own, err
 }
 
-func (b *Backend) GetObjectLegalHold(_ context.Context, bucket, key, id string) (*bool, error) {
-	hold, err := b.readLock(location{bucket, key}, id, holdAttribute)
-	return new(string(hold) != flagOff), err
+// ReadHold reports a damaged attribute as a hold, as [settings.checkLock] treats it.
+func (b *Backend) ReadHold(r *call.Request) (call.Hold, error) {
+	all, err := b.readLock(r.Name, holdAttribute)
+	return cmp.Or(holdStatuses[string(all[holdAttribute])], call.HoldOn), err
 }
 
-func (b *Backend) PutObjectRetention(ctx context.Context, bucket, key, id string, document []byte) error {
-	change := lockChange{new(retention), bypassesGovernance(ctx)}
-	if err := json.Unmarshal(document, change.retention); err != nil {
-		return err
-	}
-	s, err := b.loadLockSettings(bucket)
+// WriteRetention implements [fileserver.Versioning].
+func (b *Backend) WriteRetention(r *call.Request, wanted call.Retention) error {
+	s, err := b.loadLockSettings(r.Bucket)
 	if err != nil {
 		return err
 	}
-	return b.changeVersion(location{bucket, key}, id, func(version *file) error {
-		if err := s.checkLock(version, change, b.now()); err != nil {
+	changed := attributes{}
+	if err := changed.encode(retentionAttribute, wanted); err != nil {
+		return err
+	}
+	return b.changeVersion(r.Name, func(version *file) error {
+		if err := s.checkLock(version, lockChange{&wanted, r.BypassesGovernance()}, b.now()); err != nil {
 			return err
 		}
-		return b.storeAttributes(version.stored, attributes{retentionAttribute: document})
+		return b.storeAttributes(version.stored, changed)
 	})
 }
 
-func (b *Backend) PutObjectLegalHold(_ context.Context, bucket, key, id string, isOn bool) error {
-	if _, err := b.loadLockSettings(bucket); err != nil {
+// WriteHold implements [fileserver.Versioning].
+func (b *Backend) WriteHold(r *call.Request, hold call.Hold) error {
+	if _, err := b.loadLockSettings(r.Bucket); err != nil {
 		return err
 	}
-	hold := flagOff
-	if isOn {
-		hold = flagOn
-	}
-	return b.changeVersion(location{bucket, key}, id, func(version *file) error {
-		return b.storeAttributes(version.stored, attributes{holdAttribute: []byte(hold)})
+	return b.changeVersion(r.Name, func(version *file) error {
+		return b.store.set(version.stored, holdAttribute, encodeFlag(hold == call.HoldOn))
 	})
 }

@@ -1,7 +1,6 @@
 package private
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"sync"
@@ -10,8 +9,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/aws/smithy-go/middleware"
-	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/doorward/doorward/fileserver/internal/call"
 )
 
 // startLocked starts a server whose bucket has a default retention of 30 days in compliance mode.
@@ -36,12 +35,12 @@ func (s *server) wantLocked(key, id string) {
 }
 
 func (s *server) setHold(key, id string, status types.ObjectLockLegalHoldStatus) error {
-	_, err := s.PutObjectLegalHold(s.ctx, &s3.PutObjectLegalHoldInput{Bucket: s.bucket, Key: &key, VersionId: &id, LegalHold: &types.ObjectLockLegalHold{Status: status}})
+	_, err := s.PutObjectLegalHold(s.ctx, &s3.PutObjectLegalHoldInput{Bucket: s.bucket, Key: &key, VersionId: optional(id), LegalHold: &types.ObjectLockLegalHold{Status: status}})
 	return err
 }
 
 func (s *server) setRetention(key, id string, period time.Duration) error {
-	wanted := &types.ObjectLockRetention{Mode: types.ObjectLockRetentionModeCompliance, RetainUntilDate: new(s.clock.Now().Add(period))}
+	wanted := &types.ObjectLockRetention{Mode: call.Compliance, RetainUntilDate: new(s.clock.Now().Add(period))}
 	_, err := s.PutObjectRetention(s.ctx, &s3.PutObjectRetentionInput{Bucket: s.bucket, Key: &key, VersionId: &id, Retention: wanted, BypassGovernanceRetention: new(true)})
 	return err
 }
@@ -73,16 +72,16 @@ func TestTheProtectionOfARuleCannotBeShortened(t *testing.T) {
 	dirs := newLayout(t, withoutXattrs)
 	s := startLocked(t, dirs)
 	must(t, os.WriteFile(filepath.Join(dirs.objects, "bucket", "a"), []byte("from a shell"), 0o600))
-	s.simple.WantCode(s.setRetention("a", nullVersion, day), "AccessDenied")
-	must(t, s.setRetention("a", nullVersion, 31*day))
+	s.simple.WantCode(s.setRetention("a", call.NullVersion, day), "AccessDenied")
+	must(t, s.setRetention("a", call.NullVersion, 31*day))
 	must(t, s.simple.SetDefaultRetention("", 0))
-	s.wantLocked("a", nullVersion)
+	s.wantLocked("a", call.NullVersion)
 }
 
 func TestARuleHasAPeriod(t *testing.T) {
 	s := startLocked(t, newLayout(t, withoutXattrs))
 	for years, want := range map[*int32]string{nil: "MalformedXML", new(int32(2)): ""} {
-		rule := &types.ObjectLockRule{DefaultRetention: &types.DefaultRetention{Mode: types.ObjectLockRetentionModeCompliance, Years: years}}
+		rule := &types.ObjectLockRule{DefaultRetention: &types.DefaultRetention{Mode: call.Compliance, Years: years}}
 		lock := &types.ObjectLockConfiguration{ObjectLockEnabled: types.ObjectLockEnabledEnabled, Rule: rule}
 		_, err := s.PutObjectLockConfiguration(s.ctx, &s3.PutObjectLockConfigurationInput{Bucket: s.bucket, ObjectLockConfiguration: lock})
 		s.simple.WantCode(err, want)
@@ -117,7 +116,7 @@ func TestADamagedLockProtectsItsVersion(t *testing.T) {
 			s := startLocked(t, newLayout(t, withXattrs))
 			id := s.put("a", "x", "")
 			s.clock.Advance(31 * day)
-			must(t, s.files.storeAttributes(location{"bucket", key}, attributes{name: []byte("{")}))
+			must(t, s.files.storeAttributes(inBucket(key), attributes{name: []byte("{")}))
 			s.simple.ExpectFaults()
 			if s.forceRemove("a", id) == nil {
 				t.Error("the deletion has succeeded")
@@ -129,7 +128,7 @@ func TestADamagedLockProtectsItsVersion(t *testing.T) {
 
 func TestALockedBucketRetainsVersionsDespiteAStoredSuspension(t *testing.T) {
 	s := startLocked(t, newLayout(t, withXattrs))
-	must(t, s.files.storeAttributes(location{bucket: "bucket"}, attributes{versioningAttribute: []byte(flagOff)}))
+	must(t, s.files.storeAttributes(inBucket(""), attributes{versioningAttribute: []byte(flagOff)}))
 	s.put("a", "one", "")
 	s.put("a", "two", "")
 	s.wantHistory("two one", nil)
@@ -138,10 +137,10 @@ func TestALockedBucketRetainsVersionsDespiteAStoredSuspension(t *testing.T) {
 func TestTheOwnLockOfAFolderObjectDeniesItsDeletionByID(t *testing.T) {
 	s := startLocked(t, newLayout(t, withXattrs))
 	s.put("dir/", "", "")
-	must(t, s.setRetention("dir/", nullVersion, day))
-	s.wantLocked("dir/", nullVersion)
+	must(t, s.setRetention("dir/", call.NullVersion, day))
+	s.wantLocked("dir/", call.NullVersion)
 	s.clock.Advance(day)
-	s.remove("dir/", nullVersion)
+	s.remove("dir/", call.NullVersion)
 	s.want("dir/", "", "NoSuchKey")
 }
 
@@ -156,19 +155,6 @@ func TestALockWithoutADefaultRetentionHasNoRule(t *testing.T) {
 			t.Errorf("with the mode %q, the configuration is %+v", mode, lock)
 		}
 	}
-
-	const content = "<Rule></Rule>"
-	s.put("a", content, "")
-	s.simple.With(func(o *s3.Options) {
-		o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error {
-			return stack.Build.Add(middleware.BuildMiddlewareFunc("query", addLockQuery), middleware.After)
-		})
-	}).Want("a", content)
-}
-
-func addLockQuery(ctx context.Context, in middleware.BuildInput, next middleware.BuildHandler) (middleware.BuildOutput, middleware.Metadata, error) {
-	in.Request.(*smithyhttp.Request).URL.RawQuery += "&object-lock="
-	return next.HandleBuild(ctx, in)
 }
 
 func TestAFolderObjectKeepsItsLockThroughRepeatedUploads(t *testing.T) {
@@ -190,7 +176,7 @@ func TestAFolderObjectKeepsItsLockThroughRepeatedUploads(t *testing.T) {
 		for _, key := range []string{"held/", "retained/"} {
 			upload(key, "", 0, "")
 			s.simple.WantCode(s.simple.Delete(key), "AccessDenied")
-			s.simple.WantCode(s.forceRemove(key, nullVersion), "AccessDenied")
+			s.simple.WantCode(s.forceRemove(key, call.NullVersion), "AccessDenied")
 			must(t, s.simple.Put(key+"child", ""))
 		}
 		head, err := s.HeadObject(s.ctx, &s3.HeadObjectInput{Bucket: s.bucket, Key: new("retained/")})
@@ -202,7 +188,7 @@ func TestAFolderObjectKeepsItsLockThroughRepeatedUploads(t *testing.T) {
 
 		upload("bypassed/", "GOVERNANCE", time.Hour, "")
 		must(t, s.simple.Put("bypassed/child", ""))
-		must(t, s.forceRemove("bypassed/", nullVersion))
+		must(t, s.forceRemove("bypassed/", call.NullVersion))
 		upload("bypassed/", "", 0, "")
 		must(t, s.simple.Delete("bypassed/"))
 	})

@@ -2,38 +2,29 @@ package private
 
 import (
 	"cmp"
-	"context"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/versity/versitygw/s3err"
-
+	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/checksum"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 	"github.com/doorward/doorward/fileserver/internal/multipart"
 	"github.com/doorward/doorward/fileserver/internal/payload"
 )
 
-func (b *Backend) UploadPart(_ context.Context, in *s3.UploadPartInput) (*s3.UploadPartOutput, error) {
-	u, err := b.loadUpload(location{*in.Bucket, aws.ToString(in.Key)}, *in.UploadId)
+// PutPart implements [fileserver.Backend].
+func (b *Backend) PutPart(r *call.Request, number int32, body payload.Body) (part multipart.Content, _ error) {
+	u, err := b.loadUpload(b.dirs.locate(r.Name), r.Upload)
 	if err != nil {
-		return nil, err
+		return part, err
 	}
-	wanted := u.attributes.checksum().Algorithm
-	body := payload.New(in.Body, in.ContentLength, in, wanted)
-	if err := body.CheckAlgorithm(wanted); err != nil {
-		return nil, err
+	if err := body.Require(u.attributes.checksum().Algorithm); err != nil {
+		return part, err
 	}
-	part, err := b.storePart(u, *in.PartNumber, body)
-	if err != nil {
-		return nil, explain(err)
-	}
-	out := &s3.UploadPartOutput{ETag: &part.ETag}
-	part.Checksum.CopyTo(out)
-	return out, nil
+	part, err = b.storePart(u, number, body)
+	return part, explain(err)
 }
 
 // storePart returns the checksum of the body's algorithm.
@@ -58,7 +49,7 @@ func (b *Backend) storePart(u *upload, number int32, body payload.Body) (part mu
 	})
 	defer b.writers.lock(u.path())()
 	if taken, err := isTaken(u.path()); !taken {
-		return part, cmp.Or[error](err, s3err.GetNoSuchUploadErr(filepath.Base(u.key)))
+		return part, cmp.Or[error](err, fault.NoSuchUpload(filepath.Base(u.key)))
 	}
 	if err != nil {
 		return part, err
@@ -72,7 +63,7 @@ func (u *upload) receivePart(body payload.Body, w io.Writer, all attributes) (pa
 		err = all.receive(body, w)
 		return multipart.Content{ETag: string(all[etagAttribute]), Checksum: all.checksum()}, err
 	}
-	w, sum := payload.WithDefaultChecksum(w)
+	w, sum := payload.WithChecksum(w, checksum.Default)
 	part.ETag, part.Checksum, err = body.Store(w)
 	all[etagAttribute] = []byte(part.ETag)
 	all[defaultChecksumAttribute] = []byte(sum())

@@ -14,21 +14,16 @@ const (
 
 // partLists caches unpacked lists of parts by the hash of their stored form, so an entry is never outdated. When the recent
 // generation is full, it replaces the older one. The zero value is empty.
-type partLists[List any] struct {
+type partLists struct {
 	mu            sync.Mutex
-	recent, older map[[sha256.Size]byte]countedList[List]
+	recent, older map[[sha256.Size]byte]origin
 	parts         int // in recent
 }
 
-type countedList[List any] struct {
-	list  List
-	parts int
-}
-
-// load returns the zero value if packed is empty. unpack returns a list and the number of its parts.
-func (c *partLists[List]) load(packed []byte, unpack func([]byte) (List, int)) (none List) {
+// load returns the zero value if packed is empty.
+func (c *partLists) load(packed []byte, unpack func([]byte) origin) origin {
 	if len(packed) == 0 {
-		return none
+		return origin{}
 	}
 	sum := sha256.Sum256(packed)
 	c.mu.Lock()
@@ -36,24 +31,24 @@ func (c *partLists[List]) load(packed []byte, unpack func([]byte) (List, int)) (
 	old, isOlder := c.older[sum]
 	c.mu.Unlock()
 	if isRecent {
-		return entry.list
+		return entry
 	}
 	entry = old
 	if !isOlder {
-		entry.list, entry.parts = unpack(packed)
+		entry = unpack(packed)
 	}
 	c.store(sum, entry)
-	return entry.list
+	return entry
 }
 
-func (c *partLists[List]) store(sum [sha256.Size]byte, entry countedList[List]) {
+func (c *partLists) store(sum [sha256.Size]byte, entry origin) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.recent == nil || c.parts+entry.parts > maxCachedParts {
+	if c.recent == nil || c.parts+len(entry.Parts) > maxCachedParts {
 		c.older = c.recent
-		c.recent = map[[sha256.Size]byte]countedList[List]{}
+		c.recent = map[[sha256.Size]byte]origin{}
 		c.parts = 0
 	}
 	c.recent[sum] = entry
-	c.parts += entry.parts + listOverhead
+	c.parts += len(entry.Parts) + listOverhead
 }

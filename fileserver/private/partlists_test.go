@@ -7,15 +7,16 @@ import (
 
 func TestAListInUseIsUnpackedOnceAndTheOthersAreDropped(t *testing.T) {
 	const parts, lists = 10_000, 500
-	var cache partLists[string]
+	var cache partLists
+	ends := make([]int64, parts)
 	unpacked := map[string]int{}
 	load := func(packed string) {
-		list := cache.load([]byte(packed), func(packed []byte) (string, int) {
+		list := cache.load([]byte(packed), func(packed []byte) origin {
 			unpacked[string(packed)]++
-			return "list " + string(packed), parts
+			return origin{"list " + string(packed), ends}
 		})
-		if list != "list "+packed {
-			t.Fatalf("%s has the list %q", packed, list)
+		if list.UploadID != "list "+packed {
+			t.Fatalf("%s has the list %q", packed, list.UploadID)
 		}
 	}
 	for n := range lists {
@@ -30,9 +31,9 @@ func TestAListInUseIsUnpackedOnceAndTheOthersAreDropped(t *testing.T) {
 func TestRangesOfAnObjectShareItsListOfParts(t *testing.T) {
 	s := startWithBucket(t, newLayout(t, withXattrs))
 	must(t, s.putMultipart("a", "content", "", ""))
-	first, err := s.files.loadFile(location{"bucket", "a"})
+	first, err := s.files.loadFile(inBucket("a"))
 	must(t, err)
-	second, err := s.files.loadFile(location{"bucket", "a"})
+	second, err := s.files.loadFile(inBucket("a"))
 	must(t, err)
 	if &first.origin().Parts[0] != &second.origin().Parts[0] {
 		t.Error("the list is unpacked again")

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/versity/versitygw/backend/meta"
+	"github.com/doorward/doorward/fileserver/internal/call"
 )
 
 // ErrLostAttributes reports a copy that was made without extended attributes. Its deleted objects would reappear, and a plain
@@ -30,11 +30,11 @@ const witnessPrefix = "witness-"
 
 // checkMarker returns lost if a file lacks its marker. A failed disk says nothing about the marker, and must not be moved away.
 func checkMarker(path string, lost error) error {
-	_, err := meta.XattrMeta{}.RetrieveAttribute(nil, path, "", markerAttribute)
+	_, err := getXattr(path, markerAttribute)
 	switch {
 	case err == nil, errors.Is(err, os.ErrPermission), errors.Is(err, os.ErrNotExist):
 		return nil
-	case errors.Is(err, meta.ErrNoSuchKey), errors.Is(err, errors.ErrUnsupported):
+	case errors.Is(err, errNoAttribute), errors.Is(err, errors.ErrUnsupported):
 		return lost
 	}
 	return adviseDiskCheck(err)
@@ -88,7 +88,7 @@ func (b *Backend) renewWitness() {
 		return
 	}
 	for _, path := range outdated {
-		if _, err := (meta.XattrMeta{}).RetrieveAttribute(nil, path, "", markerAttribute); !errors.Is(err, os.ErrPermission) { // a later start can check it
+		if _, err := getXattr(path, markerAttribute); !errors.Is(err, os.ErrPermission) { // a later start can check it
 			_ = os.Remove(path)
 		}
 	}
@@ -100,7 +100,7 @@ func (b *Backend) createWitness() error {
 	if err := os.WriteFile(draft, nil, 0o600); err != nil {
 		return err
 	}
-	if err := b.store.StoreAttribute(nil, draft, "", markerAttribute, []byte("1")); err != nil {
+	if err := b.store.set(location{bucket: draft}, markerAttribute, []byte("1")); err != nil {
 		return err
 	}
 	return os.Rename(draft, filepath.Join(b.dirs.objects, lockDir, witnessPrefix+rand.Text()))
@@ -108,7 +108,7 @@ func (b *Backend) createWitness() error {
 
 // checkBuckets detects the copy of a single bucket, which brings no witness.
 func (b *Backend) checkBuckets() error {
-	names, failed := listBucketNames()
+	names, failed := b.dirs.listBucketNames()
 	for _, name := range names {
 		failed = errors.Join(failed, b.checkBucket(name))
 	}
@@ -118,11 +118,11 @@ func (b *Backend) checkBuckets() error {
 // checkBucket reads the attributes of a bucket that has old versions, and those of one version. Missing versioning alone proves
 // nothing: a client may have created the bucket again after its folder was lost.
 func (b *Backend) checkBucket(name string) error {
-	versions := location{bucket: filepath.Join(b.dirs.versions(), name)}
+	versions := b.dirs.versionsIn(name)
 	for version, err := range filesBelow(versions) {
 		switch {
 		case err != nil: // the requests that need this folder report it
-		case b.lacksAttributes(location{bucket: name}):
+		case b.lacksAttributes(b.dirs.bucket(name)):
 			return newLostAttributesError("the bucket "+name+" is not mounted, or", versions.path())
 		case !b.lacksAttributes(version):
 			return nil
@@ -145,5 +145,5 @@ func (b *Backend) lacksAttributes(at location) bool {
 // hasIssuedID reports whether an old version was uploaded. The null version can be a file from a shell.
 func hasIssuedID(version location) bool {
 	id := filepath.Base(version.key)
-	return id != nullVersion && checkVersionID(id) == nil
+	return id != call.NullVersion && checkVersionID(id) == nil
 }

@@ -6,16 +6,18 @@ import (
 	"net/http"
 	"os"
 
-	"github.com/versity/versitygw/s3err"
 	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/fileserver"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
 // reserve is the free space, in bytes, that uploads leave to deletions and to other programs on the disk, such as the store.
 type reserve int64
 
 const (
+	// DefaultReserve is the usual value of [Config.Reserve].
+	DefaultReserve = 256 << 20
 	// reservedInodes stay free too, because empty objects would otherwise take them all.
 	reservedInodes = 1024
 	// checkInterval is how many bytes of the reserve each running upload can take before it is stopped.
@@ -55,8 +57,8 @@ func (r reserve) findShortage(u *diskUsage, bytes, inodes int64) string {
 }
 
 // errReserve has no figures, because only the operator may see them.
-var errReserve = s3err.APIError{Code: "InsufficientStorage", HTTPStatusCode: http.StatusInsufficientStorage,
-	Description: "The disk of the S3 server is too full for this upload. Delete objects or old versions, or ask the administrator for more space."}
+var errReserve = fault.New("InsufficientStorage", http.StatusInsufficientStorage,
+	"The disk of the S3 server is too full for this upload. Delete objects or old versions, or ask the administrator for more space.")
 
 // check fails if a number of bytes would take the reserve of the disk that has a file.
 func (r reserve) check(name string, bytes int64) error {

@@ -16,11 +16,13 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/versity/versitygw/backend/meta"
+	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/fileserver/internal/listing"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
-	"github.com/doorward/doorward/fileserver/internal/tier"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // The two ways to store attributes.
@@ -36,13 +38,13 @@ func newLayout(t *testing.T, store string) layout {
 	dirs := layout{objects: filepath.Join(dir, "s3"), metadata: filepath.Join(dir, "backend")}
 	if store == withoutXattrs {
 		must(t, os.MkdirAll(dirs.attributeFiles(), 0o700))
-	} else if err := (meta.XattrMeta{}).StoreAttribute(nil, dir, "", "probe", []byte("1")); err != nil {
+	} else if err := unix.Setxattr(dir, xattrPrefix+"probe", []byte("1"), 0); err != nil {
 		t.Skipf("TMPDIR has no extended attributes: %v", err)
 	}
 	return dirs
 }
 
-// forEachStore runs test with each store. The runs are sequential, because versitygw changes the
+// forEachStore runs test with each store. The runs are sequential, because each changes the
 // working directory.
 func forEachStore(t *testing.T, test func(*testing.T, layout)) {
 	for _, store := range []string{withXattrs, withoutXattrs} {
@@ -78,12 +80,35 @@ type server struct {
 	clock  *servertest.Clock // nil if the server has the real time
 }
 
+// openIn also changes to the directory of the objects, so that a test can name their files as a shell would.
 func openIn(t *testing.T, dirs layout, disk durable.Syncer, log io.Writer) *Backend {
 	t.Helper()
-	t.Chdir(".")
 	files, err := Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Disk: disk, Log: log})
 	must(t, err)
+	t.Chdir(dirs.objects)
 	return files
+}
+
+// inBucket returns the location of a key in the bucket of the latest server.
+func inBucket(key string) location {
+	return location{bucket: os.Getenv("PWD") + "/bucket", key: key}
+}
+
+func requestFor(key string) *call.Request { return &call.Request{Bucket: "bucket", Key: key} }
+
+// listDirectly lists on the calling thread. With afterVersion, it lists versions.
+func (b *Backend) listDirectly(q listing.Query, afterVersion ...string) (page listing.Page, _ error) {
+	q.Limit = 10
+	p, err := listing.Read(q, func(p *listing.Page) error {
+		if afterVersion != nil {
+			return b.ListVersions(requestFor(""), p, afterVersion[0])
+		}
+		return b.ListObjects(requestFor(""), p)
+	})
+	if err != nil {
+		return page, err
+	}
+	return *p, nil
 }
 
 func startServer(t *testing.T, dirs layout) *server {

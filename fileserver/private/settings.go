@@ -1,33 +1,34 @@
 package private
 
 import (
-	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
-
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/versity/versitygw/auth"
-	"github.com/versity/versitygw/s3err"
+	"time"
 
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
 // settings are the versioning and the Object Lock of a bucket.
 type settings struct {
 	hasHistory   bool // versioning is enabled or suspended
 	isVersioning bool
-	lock         auth.BucketLockConfig
+	lock         bucketLock
 }
 
-// loadSettings fails if the bucket does not exist.
-func (b *Backend) loadSettings(bucket string) (s settings, _ error) {
-	if bucket == lockDir {
-		return s, s3err.GetBucketErr(s3err.ErrInvalidBucketName, bucket)
-	}
-	all, err := b.store.loadAll(location{bucket: bucket}, versioningAttribute, lockAttribute)
+// bucketLock is the value of [lockAttribute].
+type bucketLock struct {
+	Enabled          bool
+	DefaultRetention *call.DefaultRetention
+	CreatedAt        time.Time // when the rule was set
+}
+
+// loadSettings returns those of the bucket of a location. It fails if the bucket does not exist.
+func (b *Backend) loadSettings(at location) (s settings, _ error) {
+	all, err := b.store.loadAll(at.with(""), versioningAttribute, lockAttribute)
 	if durable.IsMissing(err) {
-		return s, s3err.GetBucketErr(s3err.ErrNoSuchBucket, bucket)
+		return s, b.reportMissing(at)
 	}
 	if err != nil {
 		return s, err
@@ -40,30 +41,90 @@ func (b *Backend) loadSettings(bucket string) (s settings, _ error) {
 	return s, nil
 }
 
-func (b *Backend) PutBucketVersioning(ctx context.Context, bucket string, status types.BucketVersioningStatus) error {
-	defer b.writers.lock(bucket)()
-	err := b.Posix.PutBucketVersioning(ctx, bucket, status)
-	if conflict := s3err.GetAPIError(s3err.ErrSuspendedVersioningNotAllowed); errors.Is(err, conflict) {
-		conflict.HTTPStatusCode = http.StatusConflict // as at S3
-		return conflict
+// describeBucket returns the attributes of a new bucket.
+func (b *Backend) describeBucket(wanted call.Bucket) (attributes, error) {
+	all := attributes{}
+	for name, value := range wanted.Settings {
+		all[attributeOf(name)] = value
 	}
-	return err
+	if wanted.HasLock {
+		all[versioningAttribute] = []byte(flagOn)
+		if err := all.encode(lockAttribute, bucketLock{Enabled: true, CreatedAt: b.now()}); err != nil {
+			return nil, err
+		}
+	}
+	type grantee struct{ Permission, Access, Type string }
+	return all, all.encode(aclAttribute, struct {
+		Owner    string
+		Grantees []grantee
+	}{wanted.Owner, []grantee{{"FULL_CONTROL", wanted.Owner, "CanonicalUser"}}})
 }
 
-// PutObjectLockConfiguration rejects a rule that would protect nothing.
-func (b *Backend) PutObjectLockConfiguration(ctx context.Context, bucket string, document []byte) error {
-	var lock auth.BucketLockConfig
-	if err := json.Unmarshal(document, &lock); err != nil {
-		return err
+func attributeOf(name call.Setting) string {
+	if name == call.Tags {
+		return tagsAttribute
 	}
-	if rule := lock.DefaultRetention; rule != nil && rule.Days == nil && rule.Years == nil {
-		return s3err.APIError{Code: "MalformedXML", HTTPStatusCode: http.StatusBadRequest, Description: "A default retention needs Days or Years."}
+	return string(name)
+}
+
+// ReadSetting implements [fileserver.Backend].
+func (b *Backend) ReadSetting(bucket string, name call.Setting) ([]byte, error) {
+	value, err := b.store.get(b.dirs.bucket(bucket), attributeOf(name))
+	if errors.Is(err, errNoAttribute) {
+		return nil, nil
 	}
-	lock.CreatedAt = new(b.now())
-	document, err := json.Marshal(lock)
+	return value, err
+}
+
+// WriteSetting implements [fileserver.Backend].
+func (b *Backend) WriteSetting(r *call.Request, name call.Setting, value []byte) error {
+	return b.changeBucket(r.Bucket, func(bucket location, _ settings) error {
+		if value == nil {
+			return b.store.remove(bucket, attributeOf(name))
+		}
+		return b.store.set(bucket, attributeOf(name), value)
+	})
+}
+
+// changeBucket runs a change of one attribute while no other request changes or deletes the bucket.
+func (b *Backend) changeBucket(name string, change func(location, settings) error) error {
+	bucket := b.dirs.bucket(name)
+	defer b.writers.lock(bucket.path())()
+	s, err := b.loadSettings(bucket)
 	if err != nil {
 		return err
 	}
-	defer b.writers.lock(bucket)() // versioning must stay enabled meanwhile
-	return b.Posix.PutObjectLockConfiguration(ctx, bucket, document)
+	return explain(change(bucket, s))
+}
+
+// ReadProtection implements [fileserver.Versioning].
+func (b *Backend) ReadProtection(bucket string) (call.Protection, error) {
+	s, err := b.loadSettings(b.dirs.bucket(bucket))
+	return call.Protection{HasHistory: s.hasHistory, IsVersioning: s.isVersioning, HasLock: s.lock.Enabled, Rule: s.lock.DefaultRetention}, err
+}
+
+var errLockNeedsVersioning = fault.New("InvalidBucketState", http.StatusConflict, "A bucket with Object Lock needs versioning that is enabled.")
+
+// SetVersioning implements [fileserver.Versioning].
+func (b *Backend) SetVersioning(name string, isEnabled bool) error {
+	return b.changeBucket(name, func(bucket location, s settings) error {
+		if s.lock.Enabled && !isEnabled {
+			return errLockNeedsVersioning
+		}
+		return b.store.set(bucket, versioningAttribute, encodeFlag(isEnabled))
+	})
+}
+
+// EnableLock implements [fileserver.Versioning].
+func (b *Backend) EnableLock(name string, rule *call.DefaultRetention) error {
+	return b.changeBucket(name, func(bucket location, s settings) error {
+		if !s.isVersioning {
+			return errLockNeedsVersioning
+		}
+		all := attributes{}
+		if err := all.encode(lockAttribute, bucketLock{true, rule, b.now()}); err != nil {
+			return err
+		}
+		return b.storeAttributes(bucket, all)
+	})
 }

@@ -1,26 +1,24 @@
 package private
 
-import "context"
+import "github.com/doorward/doorward/fileserver/internal/call"
 
-func (b *Backend) GetObjectTagging(_ context.Context, bucket, key, id string) (tags map[string]string, _ error) {
-	all, err := b.readAttributes(location{bucket, key}, id)
+// ReadTags implements [fileserver.Backend].
+func (b *Backend) ReadTags(r *call.Request) (tags map[string]string, _ error) {
+	all, err := b.readAttributes(r.Name)
 	if err == nil {
 		err = all.decode(tagsAttribute, &tags) // damaged tags must not pass a policy as none
 	}
 	return tags, err
 }
 
-func (b *Backend) PutObjectTagging(_ context.Context, bucket, key, id string, tags map[string]string) error {
-	return b.changeVersion(location{bucket, key}, id, func(version *file) error {
+// WriteTags implements [fileserver.Backend].
+func (b *Backend) WriteTags(r *call.Request, tags map[string]string) error {
+	return b.changeVersion(r.Name, func(version *file) error {
 		if len(tags) == 0 {
-			return b.removeAttribute(version.stored, tagsAttribute)
+			return b.store.remove(version.stored, tagsAttribute)
 		}
 		changed := attributes{}
 		changed.setPairs(tagsAttribute, tags)
 		return b.storeAttributes(version.stored, changed)
 	})
-}
-
-func (b *Backend) DeleteObjectTagging(ctx context.Context, bucket, key, id string) error {
-	return b.PutObjectTagging(ctx, bucket, key, id, nil)
 }

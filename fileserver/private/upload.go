@@ -1,18 +1,17 @@
 package private
 
 import (
-	"context"
 	"io/fs"
 	"os"
 	"strconv"
+	"time"
 	"uuid"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/versity/versitygw/s3err"
-	"github.com/versity/versitygw/s3response"
-
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/fileserver/internal/checksum"
+	"github.com/doorward/doorward/fileserver/internal/condition"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
 // upload is the folder of an unfinished multipart upload. It has a file for each part, and the attributes of the object.
@@ -26,7 +25,7 @@ func (u *upload) part(number int32) location { return u.child(strconv.Itoa(int(n
 
 func (b *Backend) loadUpload(object location, id string) (*upload, error) {
 	if _, err := uuid.Parse(id); err != nil {
-		return nil, s3err.GetNoSuchUploadErr(id)
+		return nil, fault.NoSuchUpload(id)
 	}
 	u := &upload{location: object.uploads().child(id)}
 	var err error
@@ -35,46 +34,70 @@ func (b *Backend) loadUpload(object location, id string) (*upload, error) {
 		u.attributes, err = b.store.loadAll(u.location)
 	}
 	if durable.IsMissing(err) {
-		return nil, s3err.GetNoSuchUploadErr(id)
+		return nil, fault.NoSuchUpload(id)
 	}
 	return u, err
 }
 
-func (b *Backend) CreateMultipartUpload(ctx context.Context, in s3response.CreateMultipartUploadInput) (out s3response.InitiateMultipartUploadResult, _ error) {
-	object := location{*in.Bucket, aws.ToString(in.Key)}
-	if err := checkKey(object.key); err != nil {
-		return out, err
+// CreateUpload implements [fileserver.Backend].
+func (b *Backend) CreateUpload(r *call.Request, d call.Description, kind checksum.Sum) (id string, _ error) {
+	object := b.dirs.locate(r.Name)
+	all, err := encodeDescription(d)
+	if err != nil {
+		return "", err
+	}
+	if kind.Algorithm != "" {
+		all[checksumsAttribute] = kind.Stored()
 	}
 	b.folders.RLock()
 	defer b.folders.RUnlock()
-	if _, err := b.loadSettings(object.bucket); err != nil {
-		return out, err
+	if err := b.checkDescription(object, all); err != nil {
+		return "", err
 	}
 	if err := b.reserve.check(object.bucket, 0); err != nil {
-		return out, err
+		return "", err
 	}
-	if err := b.disk.MakeFolders(object.uploads().path()); err != nil {
-		return out, explain(err)
-	}
-	if err := b.storeAttributes(object.uploads(), attributes{keyAttribute: []byte(object.key)}); err != nil { // first, because listings omit an upload without it
-		return out, explain(err)
-	}
-	out, err := b.Posix.CreateMultipartUpload(ctx, in)
-	if err != nil {
-		return out, explain(err)
-	}
-	return out, b.disk.SyncPath(object.uploads().path())
+	id = uuid.NewV4().String()
+	return id, explain(b.makeUploadLocked(object, id, all))
 }
 
-func (b *Backend) AbortMultipartUpload(_ context.Context, in *s3.AbortMultipartUploadInput) error {
-	object := location{*in.Bucket, aws.ToString(in.Key)}
-	defer b.writers.lock(object.uploads().child(*in.UploadId).path())()
-	u, err := b.loadUpload(object, *in.UploadId)
+// makeUploadLocked renames a draft, so that a crash cannot leave an upload without its lock or its other attributes.
+func (b *Backend) makeUploadLocked(object location, id string, all attributes) error {
+	dir := object.uploads()
+	if err := b.disk.MakeFolders(dir.path()); err != nil {
+		return err
+	}
+	if err := b.store.set(dir, keyAttribute, []byte(object.key)); err != nil { // first, because listings omit an upload without it
+		return err
+	}
+	draft := object.newDraft()
+	defer b.discard(draft)
+	if err := os.Mkdir(draft.path(), 0o700); err != nil {
+		return err
+	}
+	if err := b.storeAttributes(draft, all); err != nil {
+		return err
+	}
+	// Not observable: ext4 and XFS commit the attributes together with the rename.
+	if err := b.disk.SyncPath(draft.path()); err != nil {
+		return err
+	}
+	if err := b.store.move(draft, dir.child(id)); err != nil {
+		return err
+	}
+	return b.disk.SyncPath(dir.path())
+}
+
+// AbortUpload implements [fileserver.Backend].
+func (b *Backend) AbortUpload(r *call.Request, initiated time.Time) error {
+	object := b.dirs.locate(r.Name)
+	defer b.writers.lock(object.uploads().child(r.Upload).path())()
+	u, err := b.loadUpload(object, r.Upload)
 	if err != nil {
 		return err
 	}
-	if t := in.IfMatchInitiatedTime; t != nil && t.Unix() != u.info.ModTime().Unix() {
-		return s3err.GetPreconditionFailedErr(s3err.ConditionIfMatchInitiatedTime)
+	if err := condition.CheckInitiated(initiated, u.info.ModTime()); err != nil {
+		return err
 	}
 	return b.removeUploadLocked(u.location)
 }
@@ -89,7 +112,7 @@ func (b *Backend) removeUploadLocked(dir location) error {
 	if err := b.disk.SyncNearest(dir.child("..").path()); err != nil {
 		return err
 	}
-	if err := b.store.DeleteAttributes(dir.bucket, dir.key); err != nil {
+	if err := b.store.forget(dir); err != nil {
 		return err
 	}
 	b.prune(dir)

@@ -33,8 +33,8 @@ func TestUploadsAndPartsAreListedInPages(t *testing.T) {
 		}
 
 		// A crash can leave these folders.
-		must(t, os.MkdirAll(location{"bucket", "nameless"}.uploads().child(*created.UploadId).path(), 0o700))
-		must(t, os.Mkdir(location{"bucket", "a"}.uploads().child(*created.UploadId+".etag"+inProgressSuffix).path(), 0o700))
+		must(t, os.MkdirAll(inBucket("nameless").uploads().child(*created.UploadId).path(), 0o700))
+		must(t, os.Mkdir(inBucket("a").uploads().child(*created.UploadId+".etag"+inProgressSuffix).path(), 0o700))
 		list, err := s.ListMultipartUploads(s.ctx, &s3.ListMultipartUploadsInput{Bucket: s.bucket})
 		must(t, err)
 		if all := list.Uploads; len(all) != 1 || *all[0].Key != "a" || *all[0].UploadId != *created.UploadId || all[0].ChecksumAlgorithm != "CRC32" {

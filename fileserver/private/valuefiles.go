@@ -56,7 +56,7 @@ func (s xattrStore) listValues(at location) (values []string, _ error) {
 	}
 	for _, name := range names {
 		size, err := source.get(xattrPrefix+name, buffer[:])
-		if err == unix.ERANGE || err == unix.ENODATA { // it is longer than a reference, or has just been removed
+		if err == unix.ERANGE || err == errNoAttribute { // it is longer than a reference, or has just been removed
 			continue
 		}
 		if err != nil {

@@ -1,27 +1,26 @@
 package private
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
-
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/versity/versitygw/backend"
-	"github.com/versity/versitygw/s3response"
 
 	"github.com/doorward/doorward/fileserver/internal/checksum"
 	"github.com/doorward/doorward/fileserver/internal/payload"
 )
 
-// text returns nil for a missing attribute.
-func (a attributes) text(name string) *string { return backend.GetPtrFromString(string(a[name])) }
-
 // setText omits an empty value.
-func (a attributes) setText(name string, value *string) {
-	if aws.ToString(value) != "" {
-		a[name] = []byte(*value)
+func (a attributes) setText(name, value string) {
+	if value != "" {
+		a[name] = []byte(value)
 	}
+}
+
+func encodeFlag(isOn bool) []byte {
+	if isOn {
+		return []byte(flagOn)
+	}
+	return []byte(flagOff)
 }
 
 // decode leaves value unchanged if the attribute is missing.
@@ -60,29 +59,12 @@ func (a attributes) receive(body payload.Body, w io.Writer) error {
 		return err
 	}
 	a[etagAttribute] = []byte(etag)
-	return a.encode(checksumsAttribute, sum.Stored())
+	a[checksumsAttribute] = sum.Stored()
+	return nil
 }
 
 // checksum returns the zero value for attributes without a valid checksum.
-func (a attributes) checksum() checksum.Sum {
-	var stored s3response.Checksum
-	if json.Unmarshal(a[checksumsAttribute], &stored) != nil {
-		return checksum.Sum{}
-	}
-	return checksum.FromStored(stored)
-}
-
-// checksumKind returns only the algorithm and the type, with which every release begins the attribute. Decoding all of it would take
-// a tenth of a listing's time.
-func (a attributes) checksumKind() checksum.Sum {
-	rest, hasAlgorithm := bytes.CutPrefix(a[checksumsAttribute], []byte(`{"Algorithm":"`))
-	algorithm, rest, hasType := bytes.Cut(rest, []byte(`","Type":"`))
-	kind, _, _ := bytes.Cut(rest, []byte(`"`))
-	if !hasAlgorithm || !hasType || !checksum.IsAlgorithm(string(algorithm)) {
-		return a.checksum()
-	}
-	return checksum.Sum{Algorithm: string(algorithm), Type: string(kind)}
-}
+func (a attributes) checksum() checksum.Sum { return checksum.ParseStored(a[checksumsAttribute]) }
 
 // only returns the attributes with the given names.
 func (a attributes) only(names ...string) attributes {

@@ -40,13 +40,12 @@ func FuzzAttributes(f *testing.F) {
 		for _, name := range slices.Concat(uploadAttributes, []string{checksumsAttribute, partsAttribute, versionIDAttribute, replacedAttribute}) {
 			damaged.attributes[name] = value
 		}
-		damaged.describe()
+		damaged.attributes.decodeDescription()
 		damaged.origin()
 		damaged.replaced()
-		damaged.attributes.checksumKind()
 		sum, stored := damaged.attributes.checksum(), attributes{}
-		must(t, stored.encode(checksumsAttribute, sum.Stored()))
-		if got := stored.checksumKind(); got.Algorithm != sum.Algorithm {
+		stored[checksumsAttribute] = sum.Stored()
+		if got := stored.checksum(); got.Algorithm != sum.Algorithm {
 			t.Errorf("%q has the algorithm %q, and then %q", value, sum.Algorithm, got.Algorithm)
 		}
 	})

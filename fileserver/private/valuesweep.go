@@ -3,7 +3,6 @@ package private
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -56,7 +55,7 @@ func (s *valueSweep) run(ctx context.Context) error {
 	if err := s.visitBuckets(ctx); err != nil {
 		return err
 	}
-	if err := s.visitFolder(ctx, location{bucket: s.dirs.versions()}); err != nil {
+	if err := s.visitFolder(ctx, s.dirs.versionsIn("")); err != nil {
 		return err
 	}
 	if err := s.checkMounts(); err != nil {
@@ -83,14 +82,11 @@ func (s *valueSweep) findOldValues() error {
 
 // checkMounts fails if the sweep may have read the empty folder below a detached mount.
 func (s *valueSweep) checkMounts() error {
-	served, err1 := s.claim.Stat()
-	objects, err2 := os.Stat(s.dirs.objects)
-	_, err3 := os.Stat(s.dirs.versions())
-	if err := errors.Join(err1, err2, err3); err != nil {
+	if err := s.checkMounted(); err != nil {
 		return err
 	}
-	if !os.SameFile(served, objects) {
-		return fmt.Errorf("%s has been unmounted or replaced", s.dirs.objects)
+	if _, err := os.Stat(s.dirs.versions()); err != nil {
+		return err
 	}
 	if _, hasXattrs := s.store.(xattrStore); !hasXattrs {
 		return nil
@@ -103,21 +99,22 @@ func (s *valueSweep) visitBuckets(ctx context.Context) error {
 	entries, err := os.ReadDir(s.dirs.objects)
 	for _, e := range entries {
 		if err == nil && e.IsDir() {
-			err = s.visitBucket(ctx, location{bucket: e.Name()})
+			err = s.visitBucket(ctx, s.dirs.bucket(e.Name()))
 		}
 	}
 	return err
 }
 
 func (s *valueSweep) visitBucket(ctx context.Context, bucket location) error {
-	if hidden, err := isHidden(s.dirs.objects, bucket.bucket+"/"); hidden || err != nil {
+	name := bucket.bucketName()
+	if hidden, err := isHidden(location{bucket: s.dirs.objects, key: name + "/"}); hidden || err != nil {
 		return err
 	}
-	if err := s.visitFolder(ctx, bucket.newDraft().child("..")); err != nil {
+	if err := s.visitFolder(ctx, bucket.with(workDir)); err != nil {
 		return err
 	}
-	if bucket.bucket != lockDir && bucket.bucket != "lost+found" && s.lacksAttributes(bucket) && len(entriesOf(bucket)) == 0 {
-		return fmt.Errorf("the bucket %s is empty and has no attributes: mount it, or remove its folder", bucket.bucket)
+	if name != lockDir && name != "lost+found" && s.lacksAttributes(bucket) && len(entriesOf(bucket)) == 0 {
+		return fmt.Errorf("the bucket %s is empty and has no attributes: mount it, or remove its folder", name)
 	}
 	return s.visitFolder(ctx, bucket)
 }
@@ -147,14 +144,14 @@ func (s *valueSweep) visitEntry(ctx context.Context, dir location, e fs.DirEntry
 	at := dir.child(e.Name())
 	switch {
 	case e.IsDir():
-		if hidden, err := isHidden(at.bucket, at.key+"/"); hidden || err != nil {
+		if hidden, err := isHidden(at.with(at.key + "/")); hidden || err != nil {
 			return err
 		}
 		return s.visitFolder(ctx, at)
 	case e.Type().IsRegular():
 		defer s.writers.lock(dir.child(listing.NameOf(e, asideSuffix)).path())() // no write is halfway through moving the file
 		return s.keepValuesOf(at)
-	case at.isNoncurrent(): // requests follow a link there
+	case at.isNoncurrent: // requests follow a link there
 		return fmt.Errorf("%s is no file or folder: replace a link with a mount", at.path())
 	}
 	return nil

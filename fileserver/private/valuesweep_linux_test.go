@@ -12,10 +12,10 @@ func TestNoFailedCallOfTheSweepLosesAValue(t *testing.T) {
 	forEachStore(t, func(t *testing.T, dirs layout) {
 		s := startSweepable(t, dirs)
 		s.put("dir/a", "one", "")
-		old := s.attachValue(location{"bucket", "dir/a"})
+		old := s.attachValue(inBucket("dir/a"))
 		s.put("dir/a", "two", "")
 		s.put("dir/b", "one", "")
-		current := s.attachValue(location{"bucket", "dir/b"})
+		current := s.attachValue(inBucket("dir/b"))
 		calls := append([]uint32{unix.SYS_FLISTXATTR, unix.SYS_FGETXATTR}, fileCalls...)
 		failEachCall(t, calls, func() error {
 			s.files.removeUnusedValues(t.Context())

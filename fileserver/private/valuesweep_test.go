@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/fileserver/durable"
-	"github.com/doorward/doorward/fileserver/internal/wait"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // startSweepable returns a server with a versioned bucket, whose own sweep never runs.
@@ -39,7 +39,7 @@ func (s *server) age(path string) string {
 // addUnusedValue returns the path of an old value that nothing names.
 func (s *server) addUnusedValue() string {
 	id := s.put("deleted", "x", "")
-	value := s.attachValue(location{"bucket", "deleted"})
+	value := s.attachValue(inBucket("deleted"))
 	s.remove("deleted", id)
 	return value
 }
@@ -53,17 +53,17 @@ func TestTheSweepKeepsEachValueThatIsNamedOrRecent(t *testing.T) {
 		kept := map[string]string{}
 		for _, key := range []string{"version", "orphan"} {
 			s.put(key, "x", "")
-			kept[key] = s.attachValue(location{"bucket", key})
+			kept[key] = s.attachValue(inBucket(key))
 			s.remove(key, "")
 		}
 		must(t, os.Remove("bucket/orphan"))
-		upload := location{"bucket", "big"}.uploads().child(s.simple.Begin("big").SendAll("one").ID)
+		upload := inBucket("big").uploads().child(s.simple.Begin("big").SendAll("one").ID)
 		draft := upload.newDraft()
 		_, err := s.files.writeMarker(draft)
 		must(t, err)
 		for name, at := range map[string]location{
-			"bucket": {bucket: "bucket"}, "object": {"bucket", "dir/object"}, "folder": {"bucket", "folder"},
-			"aside": location{"bucket", "aside"}.aside(), "upload": upload, "part": upload.child("1"), "draft": draft,
+			"bucket": inBucket(""), "object": inBucket("dir/object"), "folder": inBucket("folder"),
+			"aside": inBucket("aside").aside(), "upload": upload, "part": upload.child("1"), "draft": draft,
 		} {
 			kept[name] = s.attachValue(at)
 		}
@@ -145,7 +145,7 @@ func (s *server) sweepWith(beforeRead func(location) error) {
 }
 
 func TestNoWriteDuringTheSweepLosesAValue(t *testing.T) {
-	object := location{"bucket", "k"}
+	var object location
 	for name, prepare := range map[string]func(s *server) (value string, write func()){
 		"a deletion": func(s *server) (string, func()) {
 			return s.attachValue(object), func() { s.remove("k", "") }
@@ -161,13 +161,14 @@ func TestNoWriteDuringTheSweepLosesAValue(t *testing.T) {
 		"a write that reuses the value": func(s *server) (string, func()) {
 			large := attributes{metadataAttribute: []byte(strings.Repeat("m", 1000))}
 			must(s.t, s.files.storeAttributes(object, large))
-			must(s.t, s.files.removeAttribute(object, metadataAttribute))
+			must(s.t, s.files.store.remove(object, metadataAttribute))
 			value := filepath.Join(s.files.dirs.largeValues(), fmt.Sprintf("%x", sha256.Sum256(large[metadataAttribute])))
 			return s.age(value), func() { must(s.t, s.files.storeAttributes(object, large)) }
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := startSweepable(t, newLayout(t, withXattrs))
+			object = inBucket("k")
 			for step, isReached := 0, true; isReached; step++ {
 				s.listPages(1000, "", func(key, id string) { s.remove(key, id) })
 				s.put("k", "x", "")

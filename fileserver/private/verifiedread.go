@@ -73,10 +73,7 @@ func verifyByChecksum(f *file, content *os.File, onMismatch func() error) downlo
 	if !isFullObject(sum) {
 		return nil
 	}
-	checked, err := newCheckedReader(io.NewSectionReader(content, 0, f.size()), sum, onMismatch)
-	if err != nil { // the attribute is damaged
-		return nil
-	}
+	checked := newCheckedReader(io.NewSectionReader(content, 0, f.size()), sum, onMismatch)
 	return func(offset int64) (int64, error) {
 		if offset+blockBytes >= f.size() {
 			return f.size(), copyToVerify(io.Discard, checked)

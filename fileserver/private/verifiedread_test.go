@@ -108,7 +108,7 @@ func TestAnObjectWithoutATableIsVerifiedByItsChecksum(t *testing.T) {
 	must(t, s.simple.MakeBucket())
 	must(t, s.simple.Put("small", content[:blockBytes]))
 	must(t, s.simple.Put("old", content))
-	must(t, files.removeAttribute(location{"bucket", "old"}, tableAttribute))
+	must(t, files.store.remove(inBucket("old"), tableAttribute))
 	s.wantRange(t, "small", content, 5, 10, 5)
 	s.wantRange(t, "old", content, 0, len(content), len(content))
 	s.wantRange(t, "old", content, blockBytes+1, len(content), 2*blockBytes-1)
@@ -117,7 +117,7 @@ func TestAnObjectWithoutATableIsVerifiedByItsChecksum(t *testing.T) {
 	s.wantRange(t, "small", content, 5, 10, 0)
 	s.wantRange(t, "old", content, 0, len(content), 2*blockBytes)
 
-	must(t, files.removeAttribute(location{"bucket", "small"}, stampAttribute))
+	must(t, files.store.remove(inBucket("small"), stampAttribute))
 	s.wantRange(t, "small", content, 5, 10, 5)
 }
 
@@ -125,7 +125,7 @@ func TestALostOrDamagedTableIsNoDamagedObject(t *testing.T) {
 	files := openIn(t, newLayout(t, withXattrs), durable.Off, io.Discard)
 	s, content := serve(t, files), servertest.Random(3, 6*blockBytes+50)
 	must(t, s.simple.MakeBucket())
-	object := location{"bucket", "a"}
+	object := inBucket("a")
 	for name, value := range map[string]string{tableAttribute: strings.Repeat("x", 8*entrySize), tableFileAttribute: "missing", partsAttribute: "{"} {
 		must(t, s.simple.Begin("a").SendAll(content[:5*blockBytes+100], content[5*blockBytes+100:]).Complete(1, 2))
 		must(t, files.storeAttributes(object, attributes{name: []byte(value)}))
@@ -133,7 +133,7 @@ func TestALostOrDamagedTableIsNoDamagedObject(t *testing.T) {
 	}
 
 	upload := s.simple.Begin("a").SendAll(content[:5*blockBytes], content[5*blockBytes:])
-	must(t, files.removeAttribute(object.uploads().child(upload.ID).child("2"), tableAttribute))
+	must(t, files.store.remove(object.uploads().child(upload.ID).child("2"), tableAttribute))
 	must(t, upload.Complete(1, 2))
 	s.simple.Want("a", content)
 }
@@ -188,7 +188,7 @@ func TestACopyOfAnOldMultipartObjectHidesNoDamage(t *testing.T) {
 	must(t, s.simple.MakeBucket())
 	must(t, s.simple.Begin("a").SendAll("content").Complete(1))
 	for _, name := range []string{tableAttribute, checksumsAttribute} {
-		must(t, files.removeAttribute(location{"bucket", "a"}, name))
+		must(t, files.store.remove(inBucket("a"), name))
 	}
 	must(t, s.simple.Copy("copy", "a"))
 	flipByte(t, "bucket/a", 1)

@@ -18,7 +18,6 @@ import (
 )
 
 func verify(t *testing.T, dirs layout) (v *Verifier, reports []string, err error) {
-	t.Chdir(".")
 	v = &Verifier{Report: func(verdict Verdict, subject string, cause error) {
 		t.Log(subject, cause)
 		reports = append(reports, fmt.Sprintf("%v: %s", verdict, subject))
@@ -65,8 +64,8 @@ func TestVerifyNamesEachDamagedVersion(t *testing.T) {
 		wantVerdicts(t, dirs, 5)
 		for _, row := range []struct{ key, id, path string }{
 			{"a", aside, "bucket/a" + asideSuffix},
-			{"a", old, dirs.versionsOf(location{"bucket", "a"}).child(old).path()},
-			{"a/b", deleted, dirs.versionsOf(location{"bucket", "a/b"}).child(deleted).path()},
+			{"a", old, dirs.versionsOf(inBucket("a")).child(old).path()},
+			{"a/b", deleted, dirs.versionsOf(inBucket("a/b")).child(deleted).path()},
 			{"parts", parts[0], "bucket/parts"},
 		} {
 			stored, err := os.ReadFile(row.path)
@@ -93,12 +92,12 @@ func TestVerifyCountsNothingAsIntactThatItCannotCompare(t *testing.T) {
 	must(t, unix.Mkfifo("bucket/fifo", 0o600))
 	for _, key := range []string{"bare", "intact", "wrong"} {
 		must(t, s.simple.Begin(key).SendAll("content").Complete(1))
-		must(t, s.files.removeAttribute(location{"bucket", key}, partsAttribute))
+		must(t, s.files.store.remove(inBucket(key), partsAttribute))
 	}
-	must(t, s.files.removeAttribute(location{"bucket", "bare"}, checksumsAttribute))
+	must(t, s.files.store.remove(inBucket("bare"), checksumsAttribute))
 	damage(t, "bucket/wrong", "CONTENT")
 	s.put("large", "content", "")
-	must(t, s.files.PutObjectTagging(s.ctx, "bucket", "large", "", map[string]string{"a": strings.Repeat("a", maxInlineValue)}))
+	must(t, s.files.WriteTags(requestFor("large"), map[string]string{"a": strings.Repeat("a", maxInlineValue)}))
 	must(t, os.RemoveAll(dirs.largeValues()))
 	line := func(v Verdict, key string) string {
 		return fmt.Sprintf("%v: bucket bucket, key %q, version null", v, key)
@@ -154,7 +153,7 @@ func TestAConcurrentWriteIsNoDamage(t *testing.T) {
 			}}
 			race.attributeStore = s.files.store
 			v.files.dirs, v.files.store = dirs, race
-			v.verifyKey(location{"bucket", key})
+			v.verifyKey(inBucket(key))
 		}
 	})
 }
@@ -195,7 +194,7 @@ func TestVerifyReadsACopyWithOtherTimes(t *testing.T) {
 			dirs := newLayout(t, withXattrs)
 			s := startWithBucket(t, dirs)
 			s.put("rotten", "content", "")
-			must(t, s.files.PutBucketVersioning(s.ctx, "bucket", "Enabled"))
+			must(t, s.files.SetVersioning("bucket", true))
 			s.put("sound", "old", "")
 			must(t, s.simple.Begin("sound").SendAll("parts").Complete(1))
 			forEachFile(t, dirs, func(path string, info fs.FileInfo) { must(t, os.Chtimes(path, time.Time{}, retime(info.ModTime()))) })
@@ -215,13 +214,12 @@ func TestVerifyReadsACopyWithOtherTimes(t *testing.T) {
 func TestVerifyNamesTheFileOfADamagedVersion(t *testing.T) {
 	dirs := newLayout(t, withXattrs)
 	s := startVersioned(t, dirs)
-	old := dirs.versionsOf(location{"bucket", "a"}).child(s.put("a", "old", "")).path()
+	old := dirs.versionsOf(inBucket("a")).child(s.put("a", "old", "")).path()
 	s.put("a", "new", "")
 	paths := []string{filepath.Join(dirs.objects, "bucket/a"), old}
 	for _, path := range paths {
 		damage(t, path, "bad")
 	}
-	t.Chdir(".")
 	var causes []string
 	v := &Verifier{Report: func(_ Verdict, _ string, cause error) { causes = append(causes, cause.Error()) }}
 	must(t, v.Run(Config{Objects: dirs.objects, Metadata: dirs.metadata}))
@@ -248,8 +246,8 @@ func TestTagsSurviveACopyWithAttributeNamesInLowerCase(t *testing.T) {
 		}
 	})
 	s.want("replaced", "", "content [k=v] map[note:k=v]")
-	must(t, s.files.PutObjectTagging(s.ctx, "bucket", "replaced", "", map[string]string{"k": "new"}))
-	must(t, s.files.DeleteObjectTagging(s.ctx, "bucket", "deleted", ""))
+	must(t, s.files.WriteTags(requestFor("replaced"), map[string]string{"k": "new"}))
+	must(t, s.files.WriteTags(requestFor("deleted"), nil))
 	s.want("replaced", "", "content [k=new] map[note:k=v]")
 	s.want("deleted", "", "content [] map[note:k=v]")
 }

@@ -75,18 +75,18 @@ func TestExpiryOfTheVersionsOfARelease(t *testing.T) {
 
 func TestAVersionOfUnknownAgeStays(t *testing.T) {
 	for name, damage := range map[string]func(*Backend, location) error{
-		"its time is missing": func(b *Backend, at location) error { return b.removeAttribute(at, replacedAttribute) },
+		"its time is missing": func(b *Backend, at location) error { return b.store.remove(at, replacedAttribute) },
 		"its time is damaged": func(b *Backend, at location) error { return b.storeAttributes(at, attributes{replacedAttribute: {}}) },
 		"the copy of a release is older than its upload": func(b *Backend, at location) error {
-			return errors.Join(b.removeAttribute(at, replacedAttribute), b.removeAttribute(at, stampAttribute), os.Chtimes(at.path(), time.Time{}, time.Unix(1, 0)))
+			return errors.Join(b.store.remove(at, replacedAttribute), b.store.remove(at, stampAttribute), os.Chtimes(at.path(), time.Time{}, time.Unix(1, 0)))
 		},
 		"a release has retained it again": func(b *Backend, at location) error {
-			return errors.Join(b.removeAttribute(at, stampAttribute), os.Chtimes(at.path(), time.Time{}, b.now()))
+			return errors.Join(b.store.remove(at, stampAttribute), os.Chtimes(at.path(), time.Time{}, b.now()))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := startVersioned(t, newLayout(t, withXattrs))
-			old := s.files.dirs.versionsOf(location{"bucket", "a"}).child(s.put("a", "one", ""))
+			old := s.files.dirs.versionsOf(inBucket("a")).child(s.put("a", "one", ""))
 			s.put("a", "two", "")
 			s.clock.Advance(100 * day)
 			must(t, damage(s.files, old))
@@ -101,7 +101,7 @@ func TestAVersionThatIsRestoredDuringASweepStays(t *testing.T) {
 	id, marker := s.put("a", "one", ""), s.remove("a", "")
 	running := sweep{Backend: s.files, cutoff: s.clock.Now().Add(day)}
 	s.remove("a", marker)
-	must(t, running.expire(location{"bucket", "a"}, id))
+	must(t, running.expire(inBucket("a"), id))
 	s.want("a", "", "one [] map[]")
 }
 
@@ -125,7 +125,7 @@ func TestTheServerExpiresOnlyTheNamedBuckets(t *testing.T) {
 	must(t, err)
 	s = serve(t, files)
 	files.ExpireVersions(s.ctx)
-	if !strings.Contains(log.String(), `"typo": "The specified bucket does not exist`) {
+	if !strings.Contains(log.String(), `"typo": "NoSuchBucket: The specified bucket does not exist`) {
 		t.Errorf("the log lacks the missing bucket:\n%s", log)
 	}
 	if want := "bucket bucket: removed 260 versions (780 bytes) and 260 delete markers"; !strings.Contains(log.String(), want) {

@@ -31,7 +31,7 @@ func (f versionFolder) close() {
 
 // load is [Backend.loadFile] for the [noncurrentAttributes] of a version.
 func (f versionFolder) load(id string) (*file, error) {
-	at := location{f.dir.bucket, f.dir.key + "/" + id}
+	at := f.dir.with(f.dir.key + "/" + id)
 	if f.fd >= 0 {
 		if version := f.loadOpened(at, id); version != nil {
 			return version, nil

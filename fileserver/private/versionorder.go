@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/oklog/ulid/v2"
+
+	"github.com/doorward/doorward/fileserver/internal/call"
 )
 
 // maxClockStep is how far the clock can step back without reordering versions. Without a limit, one upload under a wrong clock
@@ -13,7 +15,7 @@ const maxClockStep = 24*time.Hour + time.Minute
 // newVersionID returns an ID that sorts after the versions of a key. current can be nil.
 func (b *Backend) newVersionID(current *file, now time.Time) (ulid.ULID, error) {
 	id, err := ulid.New(ulid.Timestamp(b.timeAfter(current, now)), ulid.DefaultEntropy())
-	if err == nil && current != nil && current.versionID() != nullVersion && id.String() <= current.versionID() {
+	if err == nil && current != nil && current.versionID() != call.NullVersion && id.String() <= current.versionID() {
 		err = id.SetTime(id.Time() + 1) // within a millisecond, the order can be random
 	}
 	return id, err

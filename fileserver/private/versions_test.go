@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/call"
 )
 
 // fillVersions stores keys whose order differs from that of their files, and returns all entries as "KEY VERSION", sorted.
@@ -100,7 +101,7 @@ func startVersioned(t *testing.T, dirs layout) *server {
 
 func TestAVersionStaysTheSameFile(t *testing.T) {
 	forEachStore(t, func(t *testing.T, dirs layout) {
-		s, object := startVersioned(t, dirs), location{"bucket", "a"}
+		s, object := startVersioned(t, dirs), inBucket("a")
 		retained := dirs.versionsOf(object).child(s.put("a", "one", ""))
 		f, err := os.Open(object.path()) // so that no copy can get its inode
 		must(t, err)
@@ -210,9 +211,9 @@ func TestDeletingTheEndOfAPageRepeatsAndSkipsNoVersion(t *testing.T) {
 				if n == null {
 					s.setVersioning(types.BucketVersioningStatusSuspended)
 				}
-				want = append(want, "a "+cmp.Or(s.put("a", "x", ""), nullVersion))
+				want = append(want, "a "+cmp.Or(s.put("a", "x", ""), call.NullVersion))
 			}
-			want = append(want, "z "+cmp.Or(s.put("z", "x", ""), nullVersion))
+			want = append(want, "z "+cmp.Or(s.put("z", "x", ""), call.NullVersion))
 			got := s.listPages(1, "", func(key, id string) {
 				if key+" "+id == want[deleted] {
 					s.remove(key, id)

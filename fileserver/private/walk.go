@@ -43,7 +43,7 @@ func yieldFiles(dir location, yield func(location, error) bool) (continues bool)
 }
 
 func yieldUnlessHidden(dir location, yield func(location, error) bool) (continues bool) {
-	hidden, err := isHidden(dir.bucket, dir.key+"/")
+	hidden, err := isHidden(dir.with(dir.key + "/"))
 	if err != nil {
 		return yield(dir, err)
 	}

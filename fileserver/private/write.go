@@ -1,68 +1,51 @@
 package private
 
 import (
-	"cmp"
-	"context"
 	"io"
 	"os"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/valyala/fasthttp"
-	"github.com/versity/versitygw/backend"
-	"github.com/versity/versitygw/s3err"
-	"github.com/versity/versitygw/s3response"
-
-	"github.com/doorward/doorward/fileserver/internal/checksum"
+	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/fileserver/internal/condition"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 	"github.com/doorward/doorward/fileserver/internal/payload"
 )
 
-func (b *Backend) PutObject(ctx context.Context, in s3response.PutObjectInput) (out s3response.PutObjectOutput, _ error) {
-	all, err := describeUpload(&in)
-	if err != nil {
-		return out, err
-	}
-	body := payload.New(in.Body, in.ContentLength, &in, cmp.Or(string(in.ChecksumAlgorithm), checksum.Default))
-	if ctx.(*fasthttp.RequestCtx).IsPost() { // the length of a form is only an upper bound
-		body.Size = -1
-	}
-	f, err := b.put(location{*in.Bucket, aws.ToString(in.Key)}, all, body, writeConditions{in.IfMatch, in.IfNoneMatch})
-	if err != nil {
-		return out, explain(err)
-	}
-	sum := all.checksum()
-	out = s3response.PutObjectOutput{ETag: f.etag(), VersionID: string(all[versionIDAttribute]), Size: new(f.size()), ChecksumType: types.ChecksumType(sum.Type)}
-	sum.CopyTo(&out)
-	return out, nil
-}
-
-// describeUpload returns the attributes that the headers of a request set.
-func describeUpload(in *s3response.PutObjectInput) (attributes, error) {
-	tags, err := backend.ParseObjectTags(aws.ToString(in.Tagging))
+// PutObject implements [fileserver.Backend].
+func (b *Backend) PutObject(r *call.Request, d call.Description, body payload.Body, conditions condition.Write) (*call.Object, error) {
+	all, err := encodeDescription(d)
 	if err != nil {
 		return nil, err
 	}
+	f, err := b.put(b.dirs.locate(r.Name), all, body, conditions)
+	if err != nil {
+		return nil, explain(err)
+	}
+	return f.summarize(), nil
+}
+
+// encodeDescription returns the attributes that the headers of a request set.
+func encodeDescription(d call.Description) (attributes, error) {
 	all := attributes{}
-	all.setText(contentTypeAttribute, in.ContentType)
-	all.setText(encodingAttribute, in.ContentEncoding)
-	all.setText(languageAttribute, in.ContentLanguage)
-	all.setText(dispositionAttribute, in.ContentDisposition)
-	all.setText(cacheAttribute, in.CacheControl)
-	all.setText(expiresAttribute, in.Expires)
-	all.setText(redirectAttribute, in.WebsiteRedirectLocation)
-	all.setPairs(metadataAttribute, in.Metadata)
-	all.setPairs(tagsAttribute, tags)
-	if in.ObjectLockLegalHoldStatus == types.ObjectLockLegalHoldStatusOn {
+	all.setText(contentTypeAttribute, d.ContentType)
+	all.setText(encodingAttribute, d.ContentEncoding)
+	all.setText(languageAttribute, d.ContentLanguage)
+	all.setText(dispositionAttribute, d.ContentDisposition)
+	all.setText(cacheAttribute, d.CacheControl)
+	all.setText(expiresAttribute, d.Expires)
+	all.setText(redirectAttribute, d.Redirect)
+	all.setPairs(metadataAttribute, d.Metadata)
+	all.setPairs(tagsAttribute, d.Tags)
+	if d.Hold == call.HoldOn {
 		all[holdAttribute] = []byte(flagOn)
 	}
-	if in.ObjectLockMode != "" {
-		err = all.encode(retentionAttribute, retention{types.ObjectLockRetentionMode(in.ObjectLockMode), aws.ToTime(in.ObjectLockRetainUntilDate)})
+	if d.Retention.Mode == "" {
+		return all, nil
 	}
-	return all, err
+	return all, all.encode(retentionAttribute, d.Retention)
 }
 
 // put stores an object, and returns its description.
-func (b *Backend) put(object location, all attributes, body payload.Body, conditions writeConditions) (*file, error) {
+func (b *Backend) put(object location, all attributes, body payload.Body, conditions condition.Write) (*file, error) {
 	defer b.transfers.share(object.bucket)()
 	if err := b.checkUpload(object, all, conditions); err != nil {
 		return nil, err
@@ -93,16 +76,21 @@ func (b *Backend) put(object location, all attributes, body payload.Body, condit
 }
 
 // checkUpload rejects a request before the client sends the content.
-func (b *Backend) checkUpload(object location, all attributes, conditions writeConditions) error {
+func (b *Backend) checkUpload(object location, all attributes, conditions condition.Write) error {
+	if err := b.checkDescription(object, all); err != nil {
+		return err
+	}
+	return b.precheckTarget(object, conditions)
+}
+
+// checkDescription rejects a key or a lock that the bucket cannot store.
+func (b *Backend) checkDescription(object location, all attributes) error {
 	if err := checkKey(object.key); err != nil {
 		return err
 	}
-	bucket, err := b.loadSettings(object.bucket)
-	if err != nil {
-		return err
+	bucket, err := b.loadSettings(object)
+	if err == nil && !bucket.lock.Enabled && (all[retentionAttribute] != nil || all[holdAttribute] != nil) {
+		return fault.ErrLockDisabled
 	}
-	if !bucket.lock.Enabled && (all[retentionAttribute] != nil || all[holdAttribute] != nil) {
-		return s3err.GetAPIError(s3err.ErrMissingObjectLockConfigurationNoSpaces)
-	}
-	return b.precheckTarget(object, conditions)
+	return err
 }

@@ -12,7 +12,7 @@ type attributeSource struct {
 // have short paths. If the file cannot be opened, the calls with its path report why.
 func openSource(at location) attributeSource {
 	s := attributeSource{at.path(), -1}
-	if at.isNoncurrent() {
+	if at.isNoncurrent {
 		s.fd, _ = unix.Open(s.path, unix.O_RDONLY|unix.O_CLOEXEC|unix.O_NONBLOCK, 0)
 	}
 	return s

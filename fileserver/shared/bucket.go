@@ -3,7 +3,6 @@
 package shared
 
 import (
-	"context"
 	"errors"
 	"io/fs"
 	"maps"
@@ -11,20 +10,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/valyala/fasthttp"
-	"github.com/versity/versitygw/backend"
-	"github.com/versity/versitygw/s3api/utils"
-	"github.com/versity/versitygw/s3err"
-	"github.com/versity/versitygw/s3response"
 	"golang.org/x/sys/unix"
 
-	"github.com/doorward/doorward/fileserver/internal/listing"
+	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/fileserver/internal/fault"
+	"github.com/doorward/doorward/internal/printable"
 )
 
 func isBucketName(name string) bool {
-	return utils.IsValidBucketName(name) && isValidKey(name) && !strings.Contains(name, "/") && name != stateDir
+	return call.IsBucketName(name) && isValidKey(name) && !strings.Contains(name, "/") && name != stateDir
 }
 
 // isSubdirectoryBucket reports whether a subdirectory of the served directory is a bucket under its own name.
@@ -34,7 +28,7 @@ func (s *server) isSubdirectoryBucket(name string) bool {
 
 func (s *server) checkBucket(bucket string) error {
 	if !isBucketName(bucket) {
-		return s3err.GetBucketErr(s3err.ErrInvalidBucketName, bucket)
+		return fault.InvalidBucketName.For(bucket)
 	}
 	if err := s.checkVolume(bucket); err != nil || s.isMapped(bucket) {
 		return err
@@ -44,30 +38,26 @@ func (s *server) checkBucket(bucket string) error {
 	}
 	stat, err := s.top.stat(bucket)
 	if isMissing(err) || err == nil && !isFolder(&stat) {
-		return s3err.GetBucketErr(s3err.ErrNoSuchBucket, bucket)
+		return fault.NoSuchBucket.For(bucket)
 	}
 	return err
 }
 
-func (s *server) HeadBucket(_ context.Context, in *s3.HeadBucketInput) (*s3.HeadBucketOutput, error) {
-	return &s3.HeadBucketOutput{}, s.checkBucket(*in.Bucket)
-}
+// CheckRequest checks only the bucket, because each operation resolves its own paths.
+func (s *server) CheckRequest(in *call.Request) error { return s.checkBucket(in.Bucket) }
 
 // ListBuckets includes the buckets that are unavailable, and does not wait for their mounts. While the served directory is
 // unavailable, the list has the buckets that it had before, and is marked incomplete.
-func (s *server) ListBuckets(ctx context.Context, in s3response.ListBucketsInput) (out s3response.ListAllMyBucketsResult, _ error) {
+func (s *server) ListBuckets(in *call.Request) ([]string, error) {
 	if err := s.findVolumes(); err != nil {
-		return out, err
+		return nil, err
 	}
 	names, err := s.listBucketNames()
 	if err == errUnavailable && len(s.mapped) > 0 {
-		ctx.(*fasthttp.RequestCtx).Response.Header.Set(incompleteHeader, "true")
+		in.Response.Set(incompleteHeader, "true")
 		err = nil
 	}
-	if err != nil {
-		return out, err
-	}
-	return listing.Buckets(in, names, s.readCreationTime)
+	return names, err
 }
 
 // readTop returns the entries of the served directory. With an error, it returns those that it has read last.
@@ -94,8 +84,8 @@ func (s *server) listBucketNames() ([]string, error) {
 	return names, err
 }
 
-// readCreationTime returns the Unix epoch if the time is unknown.
-func (s *server) readCreationTime(bucket string) (time.Time, error) {
+// ReadCreationTime returns the Unix epoch if the time is unknown.
+func (s *server) ReadCreationTime(bucket string) (time.Time, error) {
 	if v := s.volumeOf(bucket); v != s.topVolume {
 		return v.creationTime(), nil
 	}
@@ -123,15 +113,8 @@ func (s *server) belongsToManager(stat *unix.Stat_t) bool {
 	return int(stat.Uid) == s.manager().uid && int(stat.Gid) == s.manager().gid
 }
 
-func (s *server) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, _ []byte) error {
-	r, err := s.begin(ctx, *in.Bucket, "")
-	if err != nil {
-		return err
-	}
-	if aws.ToBool(in.ObjectLockEnabledForBucket) {
-		return errNoVersions
-	}
-	tags, err := backend.ParseCreateBucketTags(in.CreateBucketConfiguration.Tags)
+func (s *server) CreateBucket(in *call.Request, bucket call.Bucket) error {
+	r, err := s.begin(in, in.Bucket, "")
 	if err != nil {
 		return err
 	}
@@ -140,18 +123,18 @@ func (s *server) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, _ [
 	}
 	switch err := r.makeBucket(); {
 	case err == unix.EEXIST && s.checkBucket(r.bucket) == nil:
-		return s3err.GetBucketErr(s3err.ErrBucketAlreadyOwnedByYou, r.bucket)
+		return fault.BucketAlreadyOwned.For(r.bucket)
 	case err == unix.EEXIST:
-		return s3err.GetBucketErr(s3err.ErrBucketAlreadyExists, r.bucket)
+		return fault.BucketExists.For(r.bucket)
 	case errors.Is(err, fs.ErrPermission):
 		return r.deny("To create the bucket, an administrator assigns it to your account with doorward bucket assign, unless that is the operator's account, and runs: " + r.installCommand())
 	case err != nil:
 		return r.explain(err)
 	}
-	if err := r.resetBucket(); err != nil || len(tags) == 0 {
+	if err := r.resetBucket(); err != nil || bucket.Settings[call.Tags] == nil {
 		return err
 	}
-	return s.PutBucketTagging(ctx, r.bucket, tags)
+	return s.WriteSetting(in, call.Tags, bucket.Settings[call.Tags])
 }
 
 // resetBucket follows the creation or deletion of a bucket. A new bucket can have the state of one that was removed in a shell.
@@ -191,13 +174,14 @@ func (r *request) makeBucket() error {
 	})
 }
 
-func (s *server) DeleteBucket(ctx context.Context, bucket string) error {
-	r, err := s.begin(ctx, bucket, "")
+func (s *server) DeleteBucket(in *call.Request) error {
+	bucket := in.Bucket
+	r, err := s.begin(in, bucket, "")
 	if err != nil {
 		return err
 	}
 	if s.isMapped(bucket) {
-		return accessDenied("The bucket is mapped to a directory, which the file server never removes. An administrator removes its line from the file of the option --buckets.")
+		return fault.AccessDenied("The bucket is mapped to a directory, which the file server never removes. An administrator removes its line from the file of the option --buckets.")
 	}
 	id := r.caller
 	if id.uid == s.anonymous.uid && r.isUnassignedBucket() {
@@ -210,11 +194,11 @@ func (s *server) DeleteBucket(ctx context.Context, bucket string) error {
 	}
 	switch {
 	case err == unix.ENOTEMPTY, err == unix.EEXIST, err == unix.EBUSY:
-		return s3err.GetBucketErr(s3err.ErrBucketNotEmpty, bucket)
+		return fault.BucketNotEmpty.For(bucket)
 	case isMissing(err):
-		return s3err.GetBucketErr(s3err.ErrNoSuchBucket, bucket)
+		return fault.NoSuchBucket.For(bucket)
 	case errors.Is(err, fs.ErrPermission):
-		return r.deny("To delete the bucket, an administrator runs: rmdir " + quote(s.Dir+"/"+bucket))
+		return r.deny("To delete the bucket, an administrator runs: rmdir " + printable.ShellWord(s.Dir+"/"+bucket))
 	case err != nil:
 		return r.explain(err)
 	}

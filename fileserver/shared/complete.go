@@ -4,27 +4,33 @@ package shared
 
 import (
 	"cmp"
-	"context"
 	"io"
 	"os"
 	"path"
 	"slices"
 
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/versity/versitygw/s3err"
-	"github.com/versity/versitygw/s3response"
 	"golang.org/x/sys/unix"
 
+	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/fileserver/internal/condition"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 	"github.com/doorward/doorward/fileserver/internal/multipart"
 )
 
-// CompleteMultipartUpload succeeds only if the upload has become the object. A retry waits for the running completion.
-func (s *server) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMultipartUploadInput) (out s3response.CompleteMultipartUploadResult, _ string, _ error) {
-	r, err := s.beginObject(ctx, *in.Bucket, *in.Key, "")
+func (s *server) CompleteUpload(in *call.Request, c *multipart.Completion) (*call.Object, error) {
+	r, err := s.beginObject(in, in.Name)
 	if err != nil {
-		return out, "", err
+		return nil, err
 	}
-	u, err := r.loadUpload(*in.UploadId)
+	created, err := r.complete(c)
+	if err != nil {
+		return nil, err
+	}
+	return &call.Object{ETag: created.ETag, Checksum: created.Checksum}, nil
+}
+
+func (r *request) complete(in *multipart.Completion) (*multipart.Content, error) {
+	u, err := r.loadUpload(in.Upload)
 	if err == nil {
 		var locks uploadLocks
 		locks, err = u.lockEnd()
@@ -35,28 +41,28 @@ func (s *server) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMul
 	}
 	created, failure := r.findCompleted(in)
 	if created != nil {
-		return multipart.NewResult(in, *created), "", nil
+		return created, nil
 	}
-	return out, "", cmp.Or(failure, err) // the upload may be missing because it is complete
+	return nil, cmp.Or(failure, err) // the upload may be missing because it is complete
 }
 
 // findCompleted describes the object if an earlier attempt of this completion has created it.
-func (r *request) findCompleted(in *s3.CompleteMultipartUploadInput) (*multipart.Content, error) {
+func (r *request) findCompleted(in *multipart.Completion) (*multipart.Content, error) {
 	e, err := r.openObject()
-	if _, isRejection := err.(s3err.S3Error); isRejection {
+	if fault.Code(err) != "" {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
 	defer e.file.Close()
-	if !multipart.IsRetry(in, e.record.Upload, e.record.ETag) {
+	if !in.IsRetry(e.record.Upload, e.record.ETag) {
 		return nil, nil
 	}
 	return &multipart.Content{ETag: e.record.ETag, Checksum: e.record.Checksum}, nil
 }
 
-func (u *upload) complete(in *s3.CompleteMultipartUploadInput, locks uploadLocks) (out s3response.CompleteMultipartUploadResult, _ string, err error) {
+func (u *upload) complete(in *multipart.Completion, locks uploadLocks) (_ *multipart.Content, err error) {
 	r := u.request
 	object, _ := r.findCompleted(in) // at worst, the object is written again
 	if object == nil {
@@ -66,9 +72,9 @@ func (u *upload) complete(in *s3.CompleteMultipartUploadInput, locks uploadLocks
 		err = r.asCaller(func() error { return r.syncNearest(path.Dir(r.path())) })
 	}
 	if err != nil {
-		return out, "", err
+		return nil, err
 	}
-	return multipart.NewResult(in, *object), "", u.remove()
+	return object, u.remove()
 }
 
 // assembly turns the parts of an upload into its object. If it fails, the upload stays valid.
@@ -76,15 +82,15 @@ type assembly struct {
 	*upload
 	parts      []part
 	record     record
-	conditions writeConditions
+	conditions condition.Write
 	parent     folder // of the object and of staging. Both are open only if a part is staged
 	staging    folder
 }
 
-func (u *upload) assemble(in *s3.CompleteMultipartUploadInput, locks uploadLocks) (*multipart.Content, error) {
+func (u *upload) assemble(in *multipart.Completion, locks uploadLocks) (*multipart.Content, error) {
 	ownsSlots := locks.tryAllSlots() // otherwise a stalled request could write to the finished object
-	a := &assembly{upload: u, record: u.Record, conditions: writeConditions{in.IfMatch, in.IfNoneMatch}}
-	object, err := multipart.Check(in, u.Record.Checksum, func(number int32) (multipart.Content, error) {
+	a := &assembly{upload: u, record: u.Record, conditions: in.Conditions}
+	object, err := in.Check(u.Record.Checksum, func(number int32) (multipart.Content, error) {
 		p, err := u.readPart(number)
 		a.parts = append(a.parts, p)
 		return p.Content, err
@@ -130,7 +136,7 @@ func (a *assembly) openFolders() (err error) {
 }
 
 // lost returns the error for a part whose content was removed in a shell.
-func (a *assembly) lost(p part) error { return s3err.GetInvalidPartErr(a.id, p.number, p.ETag) }
+func (a *assembly) lost(p part) error { return fault.InvalidPart(a.id, p.number, p.ETag) }
 
 // findBase returns the staged file that can become the object, or "". Filling that file must harm no accepted part, so the
 // completion must list all of them, and each must belong where its slot is.

@@ -12,8 +12,9 @@ import (
 	"path"
 	"strings"
 
-	"github.com/versity/versitygw/s3err"
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
 // origin is the access of a file that a new object is copied from. Clients rename by copying, so the copy must be as private as that file.
@@ -55,7 +56,7 @@ func (u *upload) saveOrigin(o *origin) error {
 	}
 	err = u.request.state.replace(name, data)
 	if errors.Is(err, fs.ErrNotExist) {
-		return s3err.GetNoSuchUploadErr(u.id)
+		return fault.NoSuchUpload(u.id)
 	}
 	return err
 }

@@ -18,8 +18,6 @@ type Config struct {
 	GIDs   []uint32 // the allowed gids below MinUID
 	// Buckets, if set, is the file that maps further buckets to directories.
 	Buckets string
-	// DecodeText, if set, converts that file to UTF-8 with \n at the end of lines.
-	DecodeText func([]byte) ([]byte, error)
 	// State, if set, replaces the directory .doorward in Dir, which can then be read-only.
 	State string
 	// ReadLinks makes objects of the links to files of the same bucket and owner.

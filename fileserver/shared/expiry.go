@@ -10,8 +10,6 @@ import (
 	"path"
 	"strings"
 	"time"
-
-	"github.com/valyala/fasthttp"
 )
 
 // ExpireUploads implements [fileserver.Backend]. It finds uploads in the state directories, and reads no folder with objects.
@@ -26,7 +24,7 @@ func (s *server) ExpireUploads(ctx context.Context, cutoff time.Time) {
 		})
 		for _, bucket := range buckets {
 			if bucket.IsDir() && s.stateOf(bucket.Name()) == v {
-				r := &request{server: s, http: new(fasthttp.RequestCtx), bucket: bucket.Name(), state: v.current.Load()}
+				r := &request{server: s, in: newInternalRequest(), bucket: bucket.Name(), state: v.current.Load()}
 				r.awaitExpiry(ctx, cutoff)
 			}
 		}

@@ -14,8 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/versity/versitygw/s3err"
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
 // tempPrefix starts the name of a file that is being written, and of the staging folder of an upload.
@@ -183,7 +184,7 @@ func (r *request) openFolder(dir string, create bool) (folder, error) {
 	bucket, rest, _ := strings.Cut(dir, "/")
 	current, err := r.openBucket(bucket)
 	if isMissing(err) || err == unix.ELOOP {
-		return folder{}, s3err.GetBucketErr(s3err.ErrNoSuchBucket, bucket)
+		return folder{}, fault.NoSuchBucket.For(bucket)
 	}
 	for err == nil && rest != "" {
 		var name string

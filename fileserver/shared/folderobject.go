@@ -8,10 +8,11 @@ import (
 	"io/fs"
 	"time"
 
-	"github.com/versity/versitygw/backend"
-	"github.com/versity/versitygw/s3err"
 	"golang.org/x/sys/unix"
 
+	"github.com/doorward/doorward/fileserver/internal/condition"
+	"github.com/doorward/doorward/fileserver/internal/download"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 	"github.com/doorward/doorward/fileserver/internal/payload"
 )
 
@@ -22,31 +23,31 @@ const emptyETag = `"d41d8cd98f00b204e9800998ecf8427e"`
 func (r *request) applyFolderObjects(e *entry) {
 	if r.FolderObjects && isFolder(&e.stat) && !e.isObject() && !e.isImplied() && !r.isMeasuring() {
 		e.record.ETag = emptyETag
-		e.record.ContentType = backend.DirContentType
+		e.record.ContentType = download.FolderType
 	}
 }
 
 // storeFolder makes a new or existing folder an object. Like mkdir -p, a bare upload also succeeds for a folder that the caller
 // cannot change, because Apache Arrow uploads each folder above a data set.
-func (r *request) storeFolder(body payload.Body, stored record, conditions writeConditions) (e *entry, _ error) {
+func (r *request) storeFolder(body payload.Body, stored record, conditions condition.Write) (e *entry, _ error) {
 	if body.Size != 0 {
-		return nil, s3err.GetAPIError(s3err.ErrDirectoryObjectContainsData)
+		return nil, fault.ErrFolderContent
 	}
 	if err := stored.receive(body, io.Discard); err != nil {
 		return nil, err
 	}
-	stored.ContentType = backend.DirContentType
-	isBare := stored.isBare() && conditions == writeConditions{}
+	stored.ContentType = download.FolderType
+	isBare := stored.isBare() && conditions == condition.Write{}
 	replace := func(e *entry) error {
 		if isBare && e.stat.Mode&unix.S_ISVTX != 0 && int(e.stat.Uid) != r.caller.uid {
 			return unix.EPERM // as the kernel would, but only after the test for write access has changed the folder's time
 		}
 		old := e.record
 		e.record, e.record.Implied = stored, old.Implied
-		return backend.EvaluateObjectPutPreconditions(old.ETag, conditions.ifMatch, conditions.ifNoneMatch, old.ETag != "")
+		return conditions.Check(old.ETag, old.ETag != "")
 	}
 	err := r.asCaller(func() (err error) {
-		if conditions.ifMatch == nil {
+		if conditions.IfMatch == "" {
 			created, err := r.openFolder(r.path(), true)
 			if err != nil {
 				return err

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/singleflight"
+
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
 const (
@@ -33,7 +35,7 @@ type cachedGroups struct {
 	expires time.Time
 }
 
-var errNoGroups = apiError("ServiceUnavailable", http.StatusServiceUnavailable,
+var errNoGroups = fault.New("ServiceUnavailable", http.StatusServiceUnavailable,
 	"The file server cannot look up your groups. An administrator finds the cause with doorward status.")
 
 // get returns those groups of a user on this host that are allowed, or an S3 error.

@@ -13,6 +13,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
 // nobody is the uid and gid of callers without IDs, if the server runs as root.
@@ -87,7 +89,7 @@ func (s *server) identify(owner string) (id identity, err error) {
 	}
 	id, ok := parseOwner(owner)
 	if !ok || !s.allowsUID(id.uid) || !s.allowsGID(id.gid) {
-		return id, accessDenied(fmt.Sprintf("The file server does not apply your POSIX IDs %.21s. It applies IDs from %d, except its own, and the gids %v. "+
+		return id, fault.AccessDenied(fmt.Sprintf("The file server does not apply your POSIX IDs %.21s. It applies IDs from %d, except its own, and the gids %v. "+
 			"An administrator can assign other IDs, or change the server's options --min-uid and --allow-gids.", owner, s.MinUID, s.GIDs))
 	}
 	id.groups, err = s.groups.get(id.uid, s.allowsGID)

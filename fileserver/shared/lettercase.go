@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/doorward/doorward/fileserver/internal/fault"
 	"github.com/doorward/doorward/fileserver/internal/spelling"
 )
 
@@ -19,7 +20,7 @@ import (
 const caseSamples = 64
 
 // errOtherSpelling fails a write. For reads and deletions, it means that the object is missing.
-var errOtherSpelling = apiError("KeyConflict", http.StatusConflict, spelling.Conflict)
+var errOtherSpelling = fault.New("KeyConflict", http.StatusConflict, spelling.Conflict)
 
 // caseRule is the result of a probe. It does not apply to the mounts below the directory, which have other devices.
 type caseRule struct {

@@ -17,6 +17,9 @@ import (
 	"strings"
 	"syscall"
 	"unicode"
+
+	"github.com/doorward/doorward/internal/printable"
+	"github.com/doorward/doorward/internal/textfile"
 )
 
 // mapping has each bucket that the operator's file names.
@@ -102,11 +105,11 @@ func (s *server) readMapping(name string) (mapping, error) {
 		return nil, err
 	}
 	if owner := int(info.Sys().(*syscall.Stat_t).Uid); owner != 0 && owner != s.own.uid || info.Mode()&0o022 != 0 {
-		return nil, fmt.Errorf("other users can change %s. Run: chown root %[1]s; chmod go-w %[1]s", quote(name))
+		return nil, fmt.Errorf("other users can change %s. Run: chown root %[1]s; chmod go-w %[1]s", printable.ShellWord(name))
 	}
 	text, err := io.ReadAll(f)
-	if err == nil && s.DecodeText != nil {
-		text, err = s.DecodeText(text)
+	if err == nil {
+		text, err = textfile.Decode(text)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)

@@ -20,7 +20,8 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
-	"github.com/doorward/doorward/fileserver/internal/wait"
+	"github.com/doorward/doorward/internal/textfile/textfiletest"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // newTree returns a directory that every user can search, with the given folders.
@@ -354,15 +355,16 @@ func TestMutatedLinesAreParsedOrRejected(t *testing.T) {
 	}
 }
 
-func TestTheMappingIsDecodedBeforeItIsParsed(t *testing.T) {
+func TestTheMappingCanHaveEachFormOfText(t *testing.T) {
 	root := newTree(t, "projects", "far")
-	s := startMapped(t, root, "# comment\rscans ROOT/far\r", func(t *testing.T, config Config) *server {
-		config.DecodeText = func(raw []byte) ([]byte, error) { return []byte(strings.ReplaceAll(string(raw), "\r", "\n")), nil }
-		return openWithoutRoot(t, config)
-	})
+	s := startMapped(t, root, "# comment\rscans ROOT/far\r", openWithoutRoot)
 	s.wantBuckets("bucket scans")
-	s.server.DecodeText = func([]byte) ([]byte, error) { return nil, io.ErrUnexpectedEOF }
-	if _, err := s.server.readMapping(s.server.Buckets); !strings.Contains(fmt.Sprint(err), s.server.Buckets) {
-		t.Errorf("a file that is no text: %v", err)
+	for name, raw := range textfiletest.Forms("# projects\nscans /mnt/scans\n") {
+		if err := os.WriteFile(s.server.Buckets, raw, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if m, err := s.server.readMapping(s.server.Buckets); len(m) != 1 {
+			t.Errorf("%s: %v, %v", name, m, err)
+		}
 	}
 }

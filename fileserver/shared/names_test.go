@@ -16,7 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/doorward/doorward/fileserver/internal/servertest"
-	"github.com/doorward/doorward/fileserver/internal/tier"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func (s *site) touch(keys ...string) {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
 // nfs4Attribute holds an ACL as in RFC 7530, section 6.2.1: the number of entries, and then for each a type, flags, permissions, and the
@@ -22,7 +24,7 @@ func (a *access) applyNFS4(fd int, gid uint32) error {
 	}
 	private, isMode := reduceToOwner(a.nfs4)
 	if !isMode {
-		return accessDenied(fmt.Sprintf("The file has an NFSv4 ACL and the group %d, which you cannot assign, so an overwrite or a rename would change who has access. "+
+		return fault.AccessDenied(fmt.Sprintf("The file has an NFSv4 ACL and the group %d, which you cannot assign, so an overwrite or a rename would change who has access. "+
 			"Delete the object first, or write to another folder.", a.gid))
 	}
 	if err := unix.Fsetxattr(fd, nfs4Attribute, private, 0); err != nil { // this replaces an inherited ACL

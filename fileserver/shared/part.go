@@ -3,8 +3,6 @@
 package shared
 
 import (
-	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -14,10 +12,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/versity/versitygw/s3err"
-	"github.com/versity/versitygw/s3response"
-
+	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 	"github.com/doorward/doorward/fileserver/internal/multipart"
 	"github.com/doorward/doorward/fileserver/internal/payload"
 )
@@ -84,7 +80,7 @@ type boundedWriter struct {
 func (w *boundedWriter) Write(p []byte) (int, error) {
 	w.left -= int64(len(p))
 	if w.left < 0 {
-		return 0, s3err.GetAPIError(s3err.ErrContentLengthMismatch)
+		return 0, fault.ErrWrongLength
 	}
 	return w.Writer.Write(p)
 }
@@ -101,7 +97,7 @@ func (u *upload) describePart(number int32, p part) error {
 		err = u.request.state.replace(u.partName(number), data)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return s3err.GetNoSuchUploadErr(u.id)
+		return fault.NoSuchUpload(u.id)
 	}
 	return err
 }
@@ -130,32 +126,26 @@ func readDescription(f *os.File) (p part, _ error) {
 	return p, err
 }
 
-func (s *server) UploadPart(ctx context.Context, in *s3.UploadPartInput) (*s3.UploadPartOutput, error) {
-	u, err := s.openUpload(ctx, *in.Bucket, *in.Key, *in.UploadId)
+func (s *server) PutPart(in *call.Request, number int32, body payload.Body) (multipart.Content, error) {
+	u, err := s.openUpload(in)
 	if err != nil {
-		return nil, err
+		return multipart.Content{}, err
 	}
-	wanted := u.Record.Checksum.Algorithm
-	body := payload.New(in.Body, in.ContentLength, in, cmp.Or(string(in.ChecksumAlgorithm), wanted))
-	if err := body.CheckAlgorithm(wanted); err != nil {
-		return nil, err
+	if err := body.Require(u.Record.Checksum.Algorithm); err != nil {
+		return multipart.Content{}, err
 	}
-	p, err := u.storePart(*in.PartNumber, body)
-	if err != nil {
-		return nil, err
-	}
-	out := &s3.UploadPartOutput{ETag: &p.ETag}
-	p.Checksum.CopyTo(out)
-	return out, nil
+	p, err := u.storePart(number, body)
+	return p.Content, err
 }
 
-func (s *server) ListParts(ctx context.Context, in *s3.ListPartsInput) (out s3response.ListPartsResult, _ error) {
-	u, err := s.openUpload(ctx, *in.Bucket, *in.Key, *in.UploadId)
+func (s *server) OpenParts(in *call.Request) (multipart.Parts, error) {
+	u, err := s.openUpload(in)
 	if err != nil {
-		return out, err
+		return multipart.Parts{}, err
 	}
-	return multipart.ListParts(in, u.Record.Checksum, u.request.state.FS(), u.dir(), func(number int32) (multipart.Content, time.Time, error) {
+	load := func(number int32) (multipart.Content, time.Time, error) {
 		p, err := u.readPart(number)
 		return p.Content, p.Modified, err
-	})
+	}
+	return multipart.Parts{Kind: u.Record.Checksum, Files: u.request.state.FS(), Dir: u.dir(), Load: load}, nil
 }

@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/valyala/fasthttp"
-	"github.com/versity/versitygw/s3err"
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
 // endedDir returns where the state of an upload is from its end until its files have been removed.
@@ -81,7 +81,7 @@ func (u *upload) removeStaging() error {
 
 // isGone reports whether an error means that a folder or its bucket has been removed or replaced.
 func isGone(err error) bool {
-	return isMissing(err) || err == unix.ELOOP || errors.Is(err, s3err.GetAPIError(s3err.ErrNoSuchBucket))
+	return isMissing(err) || err == unix.ELOOP || fault.Code(err) == fault.NoSuchBucket.Code
 }
 
 func (u *upload) removeStagingIn(parent folder) error {
@@ -115,7 +115,7 @@ func (r *request) openAsOwner(id, dir string) (*upload, error) {
 	if recorded == nil || err != nil {
 		return nil, err
 	}
-	owner := &request{server: r.server, http: new(fasthttp.RequestCtx), bucket: r.bucket, state: r.state, caller: r.anonymous}
+	owner := &request{server: r.server, in: newInternalRequest(), bucket: r.bucket, state: r.state, caller: r.anonymous}
 	u := &upload{request: owner, id: id}
 	if err := u.read(dir); errors.Is(err, fs.ErrNotExist) { // the removal of the state was interrupted
 		return nil, nil

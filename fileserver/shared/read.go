@@ -3,18 +3,11 @@
 package shared
 
 import (
-	"context"
-
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/versity/versitygw/backend"
 	"golang.org/x/sys/unix"
 
-	"github.com/doorward/doorward/fileserver/internal/download"
+	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
-
-// optional returns nil for "".
-var optional = backend.GetPtrFromString
 
 // openObject opens the request's object as the caller.
 func (r *request) openObject() (e *entry, err error) {
@@ -34,7 +27,7 @@ func (r *request) openObject() (e *entry, err error) {
 			}
 		}
 		if isMissing(err) || err == unix.ELOOP || err == errDangling {
-			return errNoSuchKey
+			return fault.ErrNoSuchKey
 		}
 		return err
 	})
@@ -44,40 +37,37 @@ func (r *request) openObject() (e *entry, err error) {
 	r.applyFolderObjects(e)
 	if !e.isObject() {
 		e.file.Close()
-		return nil, errNoSuchKey
+		return nil, fault.ErrNoSuchKey
 	}
 	return e, nil
 }
 
-func (s *server) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.GetObjectOutput, error) {
-	r, err := s.beginObject(ctx, *in.Bucket, *in.Key, aws.ToString(in.VersionId))
+// openNamed opens an object for a caller, who can have named it as the source of a copy.
+func (s *server) openNamed(in *call.Request, object call.Name) (*entry, error) {
+	r, err := s.beginObject(in, object)
 	if err != nil {
 		return nil, err
 	}
-	e, err := r.openObject()
-	if err != nil {
-		return nil, err
-	}
-	p := &e.record
-	out := &s3.GetObjectOutput{
-		ETag: &p.ETag, LastModified: aws.Time(e.modified()), Metadata: p.Metadata,
-		ContentType: optional(p.ContentType), ContentEncoding: optional(p.ContentEncoding), ContentLanguage: optional(p.ContentLanguage),
-		ContentDisposition: optional(p.ContentDisposition), CacheControl: optional(p.CacheControl), ExpiresString: optional(p.Expires),
-		WebsiteRedirectLocation: optional(p.Redirect),
-	}
-	if len(p.Tags) > 0 {
-		out.TagCount = aws.Int32(int32(len(p.Tags)))
-	}
-	object := download.Object{Description: out, Size: e.size(), Checksum: p.Checksum, File: e.file}
-	return object.Respond(ctx, in)
+	return r.openObject()
 }
 
-func (s *server) GetObjectTagging(ctx context.Context, bucket, key, version string) (map[string]string, error) {
-	r, err := s.beginObject(ctx, bucket, key, version)
+func (s *server) OpenObject(in *call.Request) (*call.Object, error) {
+	e, err := s.openNamed(in, in.Name)
 	if err != nil {
 		return nil, err
 	}
-	e, err := r.openObject()
+	o := e.describe()
+	o.File = e.file
+	return o, nil
+}
+
+func (e *entry) describe() *call.Object {
+	d := call.Description{Properties: call.Properties(e.record.properties), Tags: e.record.Tags}
+	return &call.Object{Description: d, ETag: e.record.ETag, Size: e.size(), Modified: e.modified(), Checksum: e.record.Checksum}
+}
+
+func (s *server) ReadTags(in *call.Request) (map[string]string, error) {
+	e, err := s.openNamed(in, in.Name)
 	if err != nil {
 		return nil, err
 	}

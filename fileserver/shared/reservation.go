@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"net/http"
 	"path"
+
+	"github.com/doorward/doorward/fileserver/internal/fault"
+	"github.com/doorward/doorward/internal/printable"
 )
 
 // reservedDir in the default state directory has an empty folder for each bucket that has been mapped. CreateBucket resets the state
@@ -33,8 +36,8 @@ func (r *request) checkUnreserved() error {
 	if r.checkBucket(r.bucket) == nil { // it is not new
 		return nil
 	}
-	return apiError("BucketAlreadyExists", http.StatusConflict, "A bucket with this name was mapped, and the file server still has its tags and uploads. "+
-		"To discard them, an administrator runs: rm -r "+quote(r.state.locate(bucketState(r.bucket))))
+	return fault.New("BucketAlreadyExists", http.StatusConflict, "A bucket with this name was mapped, and the file server still has its tags and uploads. "+
+		"To discard them, an administrator runs: rm -r "+printable.ShellWord(r.state.locate(bucketState(r.bucket))))
 }
 
 // releaseName follows the reset of a bucket's state.

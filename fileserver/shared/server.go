@@ -12,8 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gofiber/fiber/v3"
-	"github.com/versity/versitygw/backend"
 	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/fileserver"
@@ -22,7 +20,6 @@ import (
 )
 
 type server struct {
-	backend.BackendUnsupported
 	Config
 	top        folder
 	topEntries atomic.Pointer[[]fs.DirEntry] // as last read
@@ -72,10 +69,11 @@ func Open(config Config) (_ fileserver.Backend, err error) {
 	return s, nil
 }
 
-func (s *server) String() string { return "shared directory" }
+// Versioning returns nil, because a shell would bypass versions and locks.
+func (s *server) Versioning() fileserver.Versioning { return nil }
 
-// CheckRequest accepts every request, because each operation resolves its own paths.
-func (s *server) CheckRequest(fiber.Ctx) error { return nil }
+// Shutdown does nothing, because several servers can share the directory.
+func (s *server) Shutdown() {}
 
 func (s *server) checkProcess() error {
 	if s.MinUID == 0 {

@@ -9,14 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/versity/versitygw/s3response"
-
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
-	"github.com/doorward/doorward/fileserver/internal/listing"
 	"github.com/doorward/doorward/fileserver/internal/modeltest"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
-	"github.com/doorward/doorward/fileserver/internal/tier"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 const alice, bob, users = 61001, 61002, 61000
@@ -61,7 +58,7 @@ type site struct {
 	server *server
 	folder string // of the bucket
 	log    *servertest.Log
-	stop   func() // a process can run only one server at a time
+	stop   func()
 }
 
 func startSite(t *testing.T, dir string, open func(*testing.T, Config) *server) *site {
@@ -94,8 +91,10 @@ func TestModel(t *testing.T) {
 
 func TestABucketWhoseStatFailsIsListedWithoutATime(t *testing.T) {
 	s := openWithoutRoot(t, Config{Dir: t.TempDir(), Log: t.Output()})
-	list, err := listing.Buckets(s3response.ListBucketsInput{}, []string{"deleted", "invalid\x00"}, s.readCreationTime)
-	if all := list.Buckets.Bucket; err != nil || len(all) != 1 || all[0].Name != "invalid\x00" || all[0].CreationDate.Unix() != 0 {
-		t.Errorf("the buckets are %v, %v", all, err)
+	if _, err := s.ReadCreationTime("deleted"); !durable.IsMissing(err) {
+		t.Errorf("a deleted bucket has the error %v", err)
+	}
+	if created, err := s.ReadCreationTime("invalid\x00"); err != nil || created.Unix() != 0 {
+		t.Errorf("the time is %v, %v", created, err)
 	}
 }

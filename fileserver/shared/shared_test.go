@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/doorward/doorward/fileserver/internal/checksum"
 )
 
 var hostileRecords = []string{
@@ -23,9 +25,9 @@ func checkRecord(t *testing.T, data []byte) {
 	if text := fmt.Sprint(r.ETag, r.Checksum, r.properties); strings.ContainsAny(text, "\r\n\x00") {
 		t.Errorf("%q yields %q", data, text)
 	}
-	r.Checksum.CopyTo(new(struct {
-		ChecksumCRC32, ChecksumCRC32C, ChecksumCRC64NVME, ChecksumSHA1, ChecksumSHA256, ChecksumSHA512, ChecksumMD5, ChecksumXXHASH64, ChecksumXXHASH3, ChecksumXXHASH128 *string
-	}))
+	if r.Checksum.Algorithm != "" && checksum.NewHash(r.Checksum.Algorithm) == nil {
+		t.Errorf("the algorithm %q is unknown", r.Checksum.Algorithm)
+	}
 	first, _ := json.Marshal(r)
 	if second, _ := json.Marshal(parseRecord(first)); string(first) != string(second) {
 		t.Errorf("%s becomes %s", first, second)

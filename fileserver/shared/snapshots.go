@@ -8,9 +8,11 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
-var errSnapshots = accessDenied("The path contains a folder with the name under which a file system shows its snapshots, which the file server does not serve. " +
+var errSnapshots = fault.AccessDenied("The path contains a folder with the name under which a file system shows its snapshots, which the file server does not serve. " +
 	"Rename the folder in a shell, or have an administrator change the server's option --snapshot-folders.")
 
 func (s *server) isSnapshotName(name string) bool { return slices.Contains(s.SnapshotFolders, name) }

@@ -14,9 +14,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/versity/versitygw/backend"
-	"github.com/versity/versitygw/s3err"
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/fault"
+	"github.com/doorward/doorward/fileserver/internal/multipart"
 )
 
 // The content of an upload's parts is in its staging folder, which is beside the object and private to the caller. A shell
@@ -74,7 +75,7 @@ func (u *upload) writeStaging(s *staging) error {
 		err = u.request.state.replace(path.Join(u.dir(), stagingFile), data)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return s3err.GetNoSuchUploadErr(u.id)
+		return fault.NoSuchUpload(u.id)
 	}
 	return err
 }
@@ -94,7 +95,7 @@ func (f *partFile) close() {
 
 // A last part costs more than a tenth of the upload to copy only if it has this size, and up to this number.
 const (
-	minCostlyPart       = backend.MinPartSize / 10
+	minCostlyPart       = multipart.MinPartSize / 10
 	maxCostlyPartNumber = 10
 )
 
@@ -214,7 +215,7 @@ func (u *upload) makeStagingIn(parent folder) (folder, error) {
 	return u.openStaging(parent)
 }
 
-var errForeignStaging = accessDenied("The folder with the parts of this upload has another owner, or other users can write to it. Start the upload again.")
+var errForeignStaging = fault.AccessDenied("The folder with the parts of this upload has another owner, or other users can write to it. Start the upload again.")
 
 // openStaging runs as the caller. It rejects a folder that a colleague has put in its place, or can put files in.
 func (u *upload) openStaging(parent folder) (folder, error) {

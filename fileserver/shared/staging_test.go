@@ -3,7 +3,6 @@
 package shared
 
 import (
-	"context"
 	"crypto/md5"
 	"encoding/json"
 	"fmt"
@@ -19,14 +18,14 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/versity/versitygw/s3response"
 	"golang.org/x/sys/unix"
 
+	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/checksum"
 	"github.com/doorward/doorward/fileserver/internal/multipart"
 	"github.com/doorward/doorward/fileserver/internal/payload"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
-	"github.com/doorward/doorward/fileserver/internal/wait"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 var firstPart, secondPart = servertest.Random(1, servertest.PartSize), servertest.Random(2, servertest.PartSize)
@@ -143,12 +142,12 @@ type alternating struct {
 
 func (a *alternating) next() *server { return []*server{a.server, a.other}[a.count.Add(1)%2] }
 
-func (a *alternating) UploadPart(ctx context.Context, in *s3.UploadPartInput) (*s3.UploadPartOutput, error) {
-	return a.next().UploadPart(ctx, in)
+func (a *alternating) PutPart(r *call.Request, number int32, body payload.Body) (multipart.Content, error) {
+	return a.next().PutPart(r, number, body)
 }
 
-func (a *alternating) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMultipartUploadInput) (s3response.CompleteMultipartUploadResult, string, error) {
-	return a.next().CompleteMultipartUpload(ctx, in)
+func (a *alternating) CompleteUpload(r *call.Request, c *multipart.Completion) (*call.Object, error) {
+	return a.next().CompleteUpload(r, c)
 }
 
 // TestTwoServersShareAnUpload sends each part and the completion twice, all at once.

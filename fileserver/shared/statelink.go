@@ -10,6 +10,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/doorward/doorward/internal/printable"
 )
 
 // A bucket with a state directory of its own has a link in the default one, in place of its folder. So a changed mapping, or that of
@@ -109,12 +111,12 @@ func (s *server) rejectMoves(moves map[string]stateMove) error {
 
 // explainMove returns an error with a command. The command first checks both state directories, because a mount may be missing.
 func (s *server) explainMove(move stateMove, buckets string) error {
-	in := func(dir string) string { return quote(path.Join(dir, bucketsDir)) + "/$b" }
+	in := func(dir string) string { return printable.ShellWord(path.Join(dir, bucketsDir)) + "/$b" }
 	step := fmt.Sprintf("mv -T %s %s", in(move.from), in(move.to))
 	stepIfUsed := fmt.Sprintf("{ [ ! -e %s ] || %s; }", in(move.from), step)
 	unlink := "rm " + in(s.defaultState.dir)
-	alternative := fmt.Sprintf("\nIf %s was mistyped or never used, or you have already moved it, run: for b in %s; do %s; done", quote(move.from), buckets, unlink)
-	checks := fmt.Sprintf(`ls %s && test "$(stat -c %%u:%%a %s)" = %d:700`, quote(path.Join(move.from, lockFile)), quote(move.to), s.own.uid)
+	alternative := fmt.Sprintf("\nIf %s was mistyped or never used, or you have already moved it, run: for b in %s; do %s; done", printable.ShellWord(move.from), buckets, unlink)
+	checks := fmt.Sprintf(`ls %s && test "$(stat -c %%u:%%a %s)" = %d:700`, printable.ShellWord(path.Join(move.from, lockFile)), printable.ShellWord(move.to), s.own.uid)
 	switch s.defaultState.dir {
 	case move.from:
 		alternative = ""
@@ -125,7 +127,7 @@ func (s *server) explainMove(move stateMove, buckets string) error {
 	}
 	return fmt.Errorf("%s changes a state directory from %s to %s. Both must exist, with mode 700. To keep the tags and unfinished uploads, stop all servers of %s, and run: "+
 		"%s && %s && for b in %s; do %s; done%s",
-		s.Buckets, quote(move.from), quote(move.to), s.Dir, checks, s.formatInstall(path.Join(move.to, bucketsDir)), buckets, step, alternative)
+		s.Buckets, printable.ShellWord(move.from), printable.ShellWord(move.to), s.Dir, checks, s.formatInstall(path.Join(move.to, bucketsDir)), buckets, step, alternative)
 }
 
 // checkLinks rejects the requests for the state of the buckets that have it elsewhere, and returns a sentence for each such bucket.
@@ -145,7 +147,7 @@ func (s *server) checkLinks() (causes []string) {
 	for _, bucket := range slices.Sorted(maps.Keys(moves)) {
 		cause := fmt.Sprintf("the bucket %s has its state in %q, which this server's mapping does not name: correct the mapping, and restart the server", bucket, moves[bucket].from)
 		if !s.isMapped(bucket) {
-			cause += ". If it is a new bucket, run: rm " + quote(path.Join(s.defaultState.dir, bucketState(bucket)))
+			cause += ". If it is a new bucket, run: rm " + printable.ShellWord(path.Join(s.defaultState.dir, bucketState(bucket)))
 		}
 		causes = append(causes, cause)
 	}

@@ -15,6 +15,9 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/authz/s3"
+	"github.com/doorward/doorward/internal/printable"
 )
 
 // stateDir is the name of the default state directory in the served directory.
@@ -52,8 +55,7 @@ func (s *server) listStates() (all []*stateVolume) {
 
 // needsState reports whether a request takes a lock or concerns an upload.
 func (r *request) needsState() bool {
-	query := r.http.QueryArgs()
-	return !r.isRead || query.Has("uploads") || query.Has("uploadId")
+	return !r.isRead || r.in.Operation == s3.OpListMultipartUploads || r.in.Upload != ""
 }
 
 // readState returns the content of a file in the state directory of a bucket.
@@ -115,7 +117,7 @@ func (st *state) reopen() (folder, error) {
 
 // formatInstall returns the command that creates a state directory, or a folder in one.
 func (s *server) formatInstall(dir string) string {
-	return fmt.Sprintf("install -d -o %d -m 700 %s", s.own.uid, quote(dir))
+	return fmt.Sprintf("install -d -o %d -m 700 %s", s.own.uid, printable.ShellWord(dir))
 }
 
 // addMappedStates accesses no directory, so a hung mount does not prevent the start.

@@ -21,7 +21,7 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/internal/probe"
-	"github.com/doorward/doorward/fileserver/internal/wait"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 const ownStateLine = "scans ROOT/far/scans state=ROOT/far/state"

@@ -12,6 +12,9 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/fault"
+	"github.com/doorward/doorward/internal/printable"
 )
 
 // mountedDir in the default state directory has an empty folder for each bucket that has been a mount point. Without its mount, such a
@@ -65,8 +68,8 @@ func (s *server) checkMounted(bucket string) error {
 		s.mounted.Delete(bucket)
 		return nil
 	}
-	return apiError("ServiceUnavailable", http.StatusServiceUnavailable, fmt.Sprintf("The file system of the bucket %s is not mounted at %s. "+
-		"If the bucket no longer has its own mount, an administrator runs: rmdir %s", bucket, s.locate(bucket), quote(st.locate(marker))))
+	return fault.New("ServiceUnavailable", http.StatusServiceUnavailable, fmt.Sprintf("The file system of the bucket %s is not mounted at %s. "+
+		"If the bucket no longer has its own mount, an administrator runs: rmdir %s", bucket, s.locate(bucket), printable.ShellWord(st.locate(marker))))
 }
 
 func (s *server) lacksMount(bucket string) bool {

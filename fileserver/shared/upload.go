@@ -4,7 +4,6 @@ package shared
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -12,12 +11,12 @@ import (
 	"time"
 	"uuid"
 
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/versity/versitygw/s3err"
-	"github.com/versity/versitygw/s3response"
 	"golang.org/x/sys/unix"
 
+	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/checksum"
+	"github.com/doorward/doorward/fileserver/internal/condition"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 	"github.com/doorward/doorward/fileserver/internal/multipart"
 )
 
@@ -40,28 +39,21 @@ func (r *request) uploadsDir() string { return bucketState(r.bucket) + "/uploads
 
 func (u *upload) dir() string { return u.request.uploadsDir() + "/" + u.id }
 
-func (s *server) CreateMultipartUpload(ctx context.Context, in s3response.CreateMultipartUploadInput) (out s3response.InitiateMultipartUploadResult, _ error) {
-	r, err := s.beginObject(ctx, *in.Bucket, *in.Key, "")
+func (s *server) CreateUpload(in *call.Request, d call.Description, kind checksum.Sum) (id string, _ error) {
+	r, err := s.beginObject(in, in.Name)
 	if err != nil {
-		return out, err
-	}
-	if r.isForFolder() {
-		return out, s3err.GetAPIError(s3err.ErrDirectoryObjectContainsData)
+		return "", err
 	}
 	u := &upload{request: r, id: uuid.NewV4().String(), Key: r.key, UID: r.caller.uid, Initiated: time.Now()}
-	p := newProperties(in.ContentType, in.ContentEncoding, in.ContentLanguage, in.ContentDisposition, in.CacheControl, in.Expires, in.WebsiteRedirectLocation, in.Metadata)
-	if u.Record, err = newRecord(p, in.Tagging, in.ObjectLockMode, in.ObjectLockLegalHoldStatus); err != nil {
-		return out, err
+	if u.Record, err = newRecord(d); err != nil {
+		return "", err
 	}
-	if in.ChecksumAlgorithm != "" {
-		u.Record.Checksum = checksum.Sum{Algorithm: string(in.ChecksumAlgorithm), Type: string(in.ChecksumType)}
-	}
+	u.Record.Checksum = kind
 	data, err := json.Marshal(u)
 	if err := cmp.Or(err, r.asCaller(r.checkCreatable)); err != nil {
-		return out, err
+		return "", err
 	}
-	out.Bucket, out.Key, out.UploadId = r.bucket, r.key, u.id
-	return out, r.explain(r.writeState(path.Join(u.dir(), uploadFile), data))
+	return u.id, r.explain(r.writeState(path.Join(u.dir(), uploadFile), data))
 }
 
 // checkCreatable fails before the first part, and not after the last, if the caller cannot write the object.
@@ -81,12 +73,12 @@ func (r *request) checkCreatable() error {
 // loadUpload returns NoSuchUpload for an upload of another uid, except to a measurement.
 func (r *request) loadUpload(id string) (*upload, error) {
 	if parsed, err := uuid.Parse(id); err != nil || parsed.String() != id {
-		return nil, s3err.GetNoSuchUploadErr(id)
+		return nil, fault.NoSuchUpload(id)
 	}
 	u := &upload{request: r, id: id}
 	err := u.read(u.dir())
 	if errors.Is(err, fs.ErrNotExist) || err == nil && (r.key != "" && u.Key != r.key || u.UID != r.caller.uid && !r.isMeasuring()) {
-		return nil, s3err.GetNoSuchUploadErr(id)
+		return nil, fault.NoSuchUpload(id)
 	}
 	return u, err
 }
@@ -100,12 +92,12 @@ func (u *upload) read(dir string) error {
 	return json.Unmarshal(data, u)
 }
 
-func (s *server) openUpload(ctx context.Context, bucket, key, id string) (*upload, error) {
-	r, err := s.beginObject(ctx, bucket, key, "")
+func (s *server) openUpload(in *call.Request) (*upload, error) {
+	r, err := s.beginObject(in, in.Name)
 	if err != nil {
 		return nil, err
 	}
-	return r.loadUpload(id)
+	return r.loadUpload(in.Upload)
 }
 
 // lockEnd waits for a running completion or abort, and fails if that has ended the upload.
@@ -134,43 +126,35 @@ func (u *upload) abort() error {
 	return u.remove()
 }
 
-func (s *server) AbortMultipartUpload(ctx context.Context, in *s3.AbortMultipartUploadInput) error {
-	u, err := s.openUpload(ctx, *in.Bucket, *in.Key, *in.UploadId)
+func (s *server) AbortUpload(in *call.Request, initiated time.Time) error {
+	u, err := s.openUpload(in)
 	if err != nil {
 		return err
 	}
-	if t := in.IfMatchInitiatedTime; t != nil && t.Unix() != u.Initiated.Unix() {
-		return s3err.GetAPIError(s3err.ErrPreconditionFailed)
+	if err := condition.CheckInitiated(initiated, u.Initiated); err != nil {
+		return err
 	}
 	return u.abort()
 }
 
-func (s *server) ListMultipartUploads(ctx context.Context, in *s3.ListMultipartUploadsInput) (out s3response.ListMultipartUploadsResult, _ error) {
-	r, err := s.begin(ctx, *in.Bucket, "")
+// ListUploads returns the caller's uploads.
+func (s *server) ListUploads(in *call.Request, _ string) (uploads []multipart.Upload, _ error) {
+	r, err := s.begin(in, in.Bucket, "")
 	if err != nil {
-		return out, err
+		return nil, err
 	}
-	uploads, err := r.readUploads()
-	if err != nil {
-		return out, err
-	}
-	return multipart.List(in, uploads), nil
-}
-
-// readUploads returns the caller's uploads.
-func (r *request) readUploads() (uploads []s3response.Upload, _ error) {
 	entries, err := fs.ReadDir(r.state.FS(), r.uploadsDir())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	for _, e := range entries {
 		u, err := r.loadUpload(e.Name())
-		if _, isHidden := err.(s3err.NoSuchUploadError); isHidden {
+		if fault.Code(err) == fault.NoSuchUploadCode {
 			continue
 		} else if err != nil {
 			return nil, err
 		}
-		uploads = append(uploads, multipart.NewUpload(u.Key, u.id, u.Initiated, u.Record.Checksum))
+		uploads = append(uploads, multipart.Upload{Key: u.Key, ID: u.id, Initiated: u.Initiated, Kind: u.Record.Checksum})
 	}
 	return uploads, nil
 }

@@ -9,8 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/versity/versitygw/backend"
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/download"
 )
 
 // A tree that versitygw has served has one extended attribute for each property of an object. They are only read, and only for an entry
@@ -84,7 +85,7 @@ func (r *request) readVersitygw(e *entry, from attributes) error {
 		set(value)
 	}
 	if isFolder(&e.stat) && slices.Contains(names, "user.etag") {
-		found.ETag, found.ContentType = emptyETag, backend.DirContentType
+		found.ETag, found.ContentType = emptyETag, download.FolderType
 	}
 	if found.isValid() {
 		e.record = found

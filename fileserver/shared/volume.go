@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/doorward/doorward/fileserver/internal/fault"
 	"github.com/doorward/doorward/fileserver/internal/listing"
 	"github.com/doorward/doorward/fileserver/internal/probe"
 )
@@ -154,7 +155,7 @@ func (s *server) volumeOf(bucket string) *volume {
 	return s.topVolume
 }
 
-var errUnavailable = apiError("ServiceUnavailable", http.StatusServiceUnavailable,
+var errUnavailable = fault.New("ServiceUnavailable", http.StatusServiceUnavailable,
 	"The file system of the bucket is unavailable. An administrator finds the cause with doorward status.")
 
 // checkVolume returns an S3 error if the directory of a bucket is unavailable. The name "" stands for the served directory.

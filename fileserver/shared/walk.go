@@ -18,13 +18,12 @@ import (
 type page struct {
 	*request
 	*listing.Page
-	encodesKeys bool
 }
 
 // read fills the page. The caller must be able to read the folder that the prefix names. Deeper folders that the caller
 // cannot read are omitted, and the response is marked as incomplete.
 func (p *page) read() error {
-	p.http.Response.Header.Set(sharedHeader, "true")
+	p.in.Response.Set(sharedHeader, "true")
 	start := p.Start()
 	if start != "" && !isValidKey(start) {
 		return nil
@@ -71,7 +70,7 @@ func (p *page) skip(err error) error {
 	return nil
 }
 
-func (p *page) markIncomplete() { p.http.Response.Header.Set(incompleteHeader, "true") }
+func (p *page) markIncomplete() { p.in.Response.Set(incompleteHeader, "true") }
 
 // addFolder adds a folder, whose key ends with a slash, and everything below it.
 func (p *page) addFolder(parent folder, name, key string) error {
@@ -156,7 +155,7 @@ func (p *page) add(dir folder, key string) error {
 	switch prefix := p.CommonPrefix(key); {
 	case strings.HasPrefix(name, tempPrefix) || isSillyRenamed(key) || isVersitygwPart(key):
 		return nil
-	case !isValidKey(key) || !p.encodesKeys && strings.ContainsFunc(key, isForbiddenInXML):
+	case !isValidKey(key) || !p.EncodesKeys && strings.ContainsFunc(key, isForbiddenInXML):
 		p.markIncomplete()
 		return nil
 	case prefix != "":
@@ -209,5 +208,5 @@ func (p *page) addObject(parent folder, name, key string) error {
 	if !e.isObject() || isFolder(&e.stat) != strings.HasSuffix(key, "/") {
 		return nil
 	}
-	return p.AddObject(key, e.record.ETag, e.size(), e.modified(), e.record.Checksum)
+	return p.Add(listing.Entry{Key: key, ETag: e.record.ETag, Size: e.size(), Modified: e.modified(), Checksum: e.record.Checksum})
 }

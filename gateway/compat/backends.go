@@ -13,6 +13,7 @@ const (
 	AmazonS3     Product = "Amazon S3"
 	AmazonLike   Product = "calls itself Amazon S3" // Amazon S3 behind a proxy, or an imitation such as rclone
 	BackblazeB2  Product = "Backblaze B2"
+	BuiltIn      Product = "doorward-s3 (built-in)"
 	Ceph         Product = "Ceph"
 	CloudflareR2 Product = "Cloudflare R2"
 	Garage       Product = "Garage"
@@ -25,6 +26,14 @@ const (
 	Wasabi       Product = "Wasabi"
 	Unknown      Product = "unknown"
 )
+
+// IsFileServer reports whether the server is doorward-s3, in either mode.
+func (p Product) IsFileServer() bool { return p == BuiltIn || p == SharedFiles }
+
+// IsNamed reports whether a probe file is about this product. Those of 0.22 name the built-in server versitygw.
+func (p Product) IsNamed(stored Product) bool {
+	return stored == p || stored == Versitygw && p == BuiltIn
+}
 
 // StoresNoTags reports whether objects at this server are known to have no tags.
 func (p Product) StoresNoTags() bool { return p == Garage || p == CloudflareR2 || p == GoogleCloud }
@@ -113,6 +122,12 @@ var backends = map[Product][]support{
 		aclOperations, corsOperations, encryptionOperations, lifecycleOperations, lockOperations,
 		routes(s3.OpGetBucketVersioning, s3.OpListObjectVersions, s3.OpGetObjectTagging),
 		allLocks, allRuleLimits, allRuleTags, allSSEC, allSSES3,
+	},
+	BuiltIn: {
+		corsOperations, lockOperations, ownershipOperations, tagOperations, versioningOperations,
+		routes(s3.OpGetBucketAcl, s3.OpPutBucketAcl, s3.OpGetBucketPolicy, s3.OpGetBucketPolicyStatus, s3.OpDeleteBucketPolicy),
+		routes(s3.OpGetBucketWebsite, s3.OpDeleteBucketWebsite, s3.OpGetObjectAttributes),
+		honors(Preconditions, s3.OpPutObject, s3.OpCompleteMultipartUpload, s3.OpDeleteObject), allBucketTags, allLocks, allSizeAndTime, allTags,
 	},
 	Ceph: { // it routes notifications only if rgw_enable_apis has them
 		aclOperations, corsOperations, lifecycleOperations, lockOperations, policyOperations, publicAccessOperations,

@@ -21,6 +21,7 @@ var behaviors = map[Product]Behavior{
 	AmazonS3:     {ExactKeys: true, Checksums: true, VerifiesPayload: true},
 	AmazonLike:   {},
 	BackblazeB2:  {ExactKeys: true},
+	BuiltIn:      {Checksums: true, VerifiesPayload: true},
 	Ceph:         {ExactKeys: true, VerifiesPayload: true},
 	CloudflareR2: {ExactKeys: true},
 	Garage:       {ExactKeys: true, VerifiesPayload: true},

@@ -79,12 +79,6 @@ func (c Set) With(server Product, release int) Set {
 	return c
 }
 
-// WithoutWebsites returns the set of the built-in server, which calls itself versitygw, and serves no website.
-func (c Set) WithoutWebsites() Set {
-	c[s3.OpPutBucketWebsite] = 0
-	return c
-}
-
 // Union returns the features of both sets.
 func (c Set) Union(other *Set) Set {
 	for operation := range c {

@@ -80,6 +80,7 @@ var profiles = map[Product]profile{
 	AmazonS3:     {},
 	AmazonLike:   {hazards: IgnoresCreateOnly | IgnoresChecksums | StoresFoldersAsObjects | DeletesParents},
 	BackblazeB2:  {hazards: RequiresLockDigest},
+	BuiltIn:      {segments: []string{".sgwtmp"}},
 	Ceph:         {hazards: UnescapesTwice | JoinsIDsToKeys},
 	CloudflareR2: {},
 	Garage:       {hazards: CorruptsUploadKeys | PublishesWebsites | TrimsLeadingSlashes | DeletesFullBuckets | ResolvesBucketIDs | ReadsCurrentVersion},
@@ -101,7 +102,7 @@ var profiles = map[Product]profile{
 }
 
 // Tested lists the servers against which the confinement test in e2e/backends runs.
-var Tested = []Product{Ceph, Garage, MinIO, SeaweedFS, SharedFiles, Versitygw}
+var Tested = []Product{BuiltIn, Ceph, Garage, MinIO, SeaweedFS, SharedFiles, Versitygw}
 
 // HasKnownHazards reports whether the server has exactly the hazards of its profile. Any other server only may have its hazards.
 func (p Product) HasKnownHazards() bool { return p == AmazonS3 || slices.Contains(Tested, p) }

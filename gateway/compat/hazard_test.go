@@ -44,7 +44,7 @@ func TestNamesAreReservedOnlyWhereTheServerUsesThem(t *testing.T) {
 		"a/.sgwtmp": Versitygw, ".sgwtmp2": "", "a/.uploads/1": SeaweedFS, "a.uploads": "", "doc.versions.txt": "",
 	} {
 		for p := range profiles {
-			if got := p.ReservedName(key) != ""; got != (p == server) {
+			if got := p.ReservedName(key) != ""; got != p.IsNamed(server) {
 				t.Errorf("%q is reserved at %s: %v", key, p, got)
 			}
 		}

@@ -11,16 +11,6 @@ import (
 	"github.com/doorward/doorward/internal/manual"
 )
 
-// builtIn has rows of its own, although the gateway detects it as versitygw.
-const builtIn Product = "doorward-s3 (built-in)"
-
-func detectedAs(p Product) Product {
-	if p == builtIn {
-		return Versitygw
-	}
-	return p
-}
-
 // TestBackendReference prints the table of backends into the manual.
 func TestBackendReference(t *testing.T) {
 	var page strings.Builder
@@ -48,24 +38,21 @@ func TestBackendReference(t *testing.T) {
 		fmt.Fprintf(&page, "| `%s` | %s | %s |\n", name, operationNames(operations), strings.Join(headers, ", "))
 	}
 	page.WriteString("\n| S3 server | groups | in addition |\n|---|---|---|\n| Amazon S3 | all | all operations |\n")
-	products := []Product{builtIn}
+	var products []Product
 	for name := range backends {
 		products = append(products, name)
 	}
 	slices.SortFunc(products, func(a, b Product) int { return cmp.Compare(strings.ToLower(string(a)), strings.ToLower(string(b))) })
 	for _, name := range slices.DeleteFunc(products, func(p Product) bool { return p == AmazonS3 || p == AmazonLike }) {
 		var releases []int
-		for _, s := range backends[detectedAs(name)] {
+		for _, s := range backends[name] {
 			releases = append(releases, s.release)
 		}
 		slices.Sort(releases)
 		var before Set
 		for _, release := range slices.Compact(releases) {
 			var now Set
-			now.add(release, backends[detectedAs(name)]...)
-			if name == builtIn {
-				now = now.WithoutWebsites()
-			}
+			now.add(release, backends[name]...)
 			title := string(name)
 			if release > 0 {
 				title += " " + formatRelease(name, release) + " adds"
@@ -85,10 +72,10 @@ func TestBehaviorReference(t *testing.T) {
 	table := "| S3 server | `exact_keys` | `trailing_checksums` | `payload_verification` | reserved key segments, which get 400 |\n|---|---|---|---|---|\n"
 	for _, p := range listProducts() {
 		var reserved []string
-		for _, segment := range profiles[detectedAs(p)].segments {
+		for _, segment := range profiles[p].segments {
 			reserved = append(reserved, "`"+segment+"`")
 		}
-		for _, suffix := range profiles[detectedAs(p)].suffixes {
+		for _, suffix := range profiles[p].suffixes {
 			reserved = append(reserved, "`*"+suffix+"`")
 		}
 		table += formatRow(p,
@@ -118,14 +105,13 @@ func TestConditionReference(t *testing.T) {
 
 // listProducts returns the servers in alphabetical order, and then those that are not identified.
 func listProducts() []Product {
-	products := slices.DeleteFunc(append(Products(), builtIn), func(p Product) bool { return !p.IsIdentified() })
+	products := slices.DeleteFunc(Products(), func(p Product) bool { return !p.IsIdentified() })
 	slices.SortFunc(products, func(a, b Product) int { return cmp.Compare(strings.ToLower(string(a)), strings.ToLower(string(b))) })
 	return append(products, AmazonLike, Unknown)
 }
 
 // describeSupport returns "yes", "no", or the first release of a server that has a property.
 func describeSupport(p Product, has func(Behavior) bool) string {
-	p = detectedAs(p)
 	if has(p.Behavior(0)) {
 		return "yes"
 	}

@@ -69,9 +69,7 @@ type Dialect struct {
 	ExactKeys bool
 	// HonorsConditions reports that the operator has declared that the server honors all preconditions.
 	HonorsConditions bool
-	// IsBuiltIn reports that the server is doorward-s3, to which no setting adds a feature.
-	IsBuiltIn bool
-	Hazards   compat.Hazard
+	Hazards          compat.Hazard
 	// Capabilities are what the server supports beyond the core operations.
 	Capabilities compat.Set
 }
@@ -86,7 +84,7 @@ func (d *Dialect) Routes(operation s3.Operation) bool {
 
 // advise returns a sentence on how the operator declares a feature under a condition, or "" if that cannot help.
 func (d *Dialect) advise(condition, name string) string {
-	if d.IsBuiltIn {
+	if d.Product.IsFileServer() { // no setting adds a feature to it
 		return ""
 	}
 	return " If " + condition + ", the operator can " + d.Product.DescribeRemedy(name) + "."

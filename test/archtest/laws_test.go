@@ -20,13 +20,13 @@ const module = "github.com/doorward/doorward"
 // neighbours: they never import one another.
 var floors = [][]string{
 	{"internal/jsonfault", "internal/platform", "internal/printable", "internal/version"},
-	{"iam", "internal/cache", "internal/clockguard", "internal/debugsocket", "internal/dnscache", "internal/durable", "internal/filelock", "internal/forwarded", "internal/freeport", "internal/glob", "internal/health", "internal/race", "internal/testtransport", "internal/textfile", "internal/tier", "internal/turn", "internal/wait"},
+	{"iam", "internal/cache", "internal/clockguard", "internal/debugsocket", "internal/dnscache", "internal/durable", "internal/filelock", "internal/forwarded", "internal/freeport", "internal/glob", "internal/health", "internal/race", "internal/testtransport", "internal/textfile", "internal/tier", "internal/transfer", "internal/turn", "internal/wait"},
 	{"internal/seal", "internal/token", "internal/lockout", "internal/logwriter", "internal/manual", "internal/clientlines", "internal/linkpath", "internal/releases", "internal/service", "authz/form", "authz/head"},
 	{"iam/state", "iam/wire", "authz/policy", "authz/sigv4", "authz/s3", "sidecar/protocol"},
 	{"authz", "fsm", "raft", "sidecar/client"},
 	{"api", "cluster", "sidecar", "console"},
 	{"embed", "store", "gateway"},
-	{"middleware"},
+	{"middleware", "fileserver"},
 	{"bench", "test/healthtest", "test/outagetest", "test/tenanttest", "test/revocationtest"},
 	{"cmd", "examples"},
 }

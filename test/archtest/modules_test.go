@@ -40,3 +40,15 @@ func TestLibrariesLinkOnlyListedModules(t *testing.T) {
 		}
 	}
 }
+
+// The SDK is in go.mod only for tests, and a server that embeds Doorward has its own storage.
+func TestProgramsAndLibrariesLinkNoNeedlessServer(t *testing.T) {
+	for pkg, banned := range map[string]string{
+		"cmd/doorward": "github.com/aws/", "cmd/doorward-s3": "github.com/aws/", "embed": module + "/fileserver", "middleware": module + "/fileserver",
+	} {
+		output, err := exec.Command("go", "list", "-deps", module+"/"+pkg).Output()
+		if err != nil || strings.Contains(string(output), banned) {
+			t.Errorf("%s links %s: %v", pkg, banned, err)
+		}
+	}
+}

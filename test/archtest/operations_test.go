@@ -14,6 +14,7 @@ import (
 // listOperations are the files that may list the operations that store content, each with its reason.
 var listOperations = map[string]string{
 	"gateway/compat/backends.go": "what each server is known to support",
+	"fileserver/operations.go":   "each operation has its own handler",
 	"gateway/probe/tests.go":     "the probe sends each operation differently",
 }
 

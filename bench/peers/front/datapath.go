@@ -19,9 +19,9 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/bench/stores"
 	"github.com/doorward/doorward/cluster/pki"
-	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/transfer"
 )
 
 // DataPath is a stub server behind the gateway, HAProxy and nginx. Each proxy has its own process, and so does the store. The

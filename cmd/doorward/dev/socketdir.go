@@ -40,7 +40,7 @@ func (p *parts) makeSocketDir() (string, error) {
 
 // checkSockets creates a socket whose name is as long as the longest real name.
 func (p *parts) checkSockets(dir string) error {
-	if p.S3 && strings.Contains(dir, ":") {
+	if p.Shared && strings.Contains(dir, ":") {
 		return errors.New("the S3 server would take a path with a colon for HOST:PORT")
 	}
 	name := ("." + rand.Text())[:len("sidecar.sock.new")]

@@ -20,7 +20,7 @@ func TestOnlyDefaultSocketsThatDoNotFitAreMoved(t *testing.T) {
 		if err := os.Mkdir(dir, 0o700); err != nil {
 			t.Fatal(err)
 		}
-		p := &parts{Config: Config{Dir: dir, S3: true}}
+		p := &parts{Config: Config{Dir: dir, S3: true, Shared: true}}
 		if err := p.placeSockets(); err != nil || (p.Frames != dir+"/sidecar.sock") != isMoved {
 			t.Errorf("%s has the socket %s: %v", dir, p.Frames, err)
 		}

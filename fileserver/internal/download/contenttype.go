@@ -4,9 +4,10 @@ import (
 	"cmp"
 	"path"
 	"strings"
-
-	"github.com/versity/versitygw/backend"
 )
+
+// FolderType is the content type of a folder object.
+const FolderType = "application/x-directory"
 
 // contentTypes has only types that a browser shows without running scripts, so HTML, XML and SVG are missing on purpose.
 // The host's own table would add them.
@@ -42,10 +43,10 @@ var contentTypes = map[string]string{
 	".webp": "image/webp",
 }
 
-// contentTypeOf returns the type of an object that has no stored one, such as a file from a shell.
-func contentTypeOf(key string) string {
+// ContentTypeOf returns the type of an object that has no stored one, such as a file from a shell.
+func ContentTypeOf(key string) string {
 	if strings.HasSuffix(key, "/") {
-		return backend.DirContentType
+		return FolderType
 	}
 	return cmp.Or(contentTypes[strings.ToLower(path.Ext(key))], "application/octet-stream")
 }

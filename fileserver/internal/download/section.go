@@ -7,12 +7,8 @@ import (
 	"runtime"
 	"syscall"
 
-	"github.com/valyala/fasthttp"
 	"golang.org/x/sys/unix"
 )
-
-// minSendfile is the size from which sendfile saves more than its extra write costs.
-const minSendfile = 8 << 10
 
 // Verify checks the block of a file that has an offset, and returns the offset at which the checked content ends.
 type Verify func(offset int64) (end int64, _ error)
@@ -30,19 +26,7 @@ type section struct {
 	file         *os.File
 	offset, left int64
 	verify       Verify
-	verified     int64        // the offset at which the checked content ends
-	socket       syscall.Conn // set if the body bypasses the buffer of the HTTP server
-}
-
-// EnableSendfile lets a large download go from its file straight to the connection. Call it after all handlers have returned: until
-// then, the body can still be read for another purpose.
-func EnableSendfile(request *fasthttp.RequestCtx) {
-	body, isSection := request.Response.BodyStream().(*section)
-	socket, isSocket := request.Conn().(syscall.Conn)
-	if isSection && isSocket && body.left >= minSendfile && runtime.GOOS == "linux" { // elsewhere, sendfile does not advance the offset
-		request.Response.ImmediateHeaderFlush = true
-		body.socket = socket
-	}
+	verified     int64 // the offset at which the checked content ends
 }
 
 func (s *section) Close() error { return s.file.Close() }
@@ -75,20 +59,38 @@ func (s *section) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// WriteTo is called by the HTTP server, after it has written the headers.
-func (s *section) WriteTo(w io.Writer) (int64, error) {
-	length := s.left
-	if s.socket != nil {
-		if err := s.sendfile(); err != unix.EINVAL { // the file system does not support it
-			return length - s.left, err
-		}
-	}
-	_, err := io.Copy(w, struct{ io.Reader }{s})
-	return length - s.left, err
+// Socket is a TCP or Unix connection.
+type Socket interface {
+	io.Writer
+	syscall.Conn
 }
 
-func (s *section) sendfile() error {
-	raw, err := s.socket.SyscallConn()
+// Send copies a body to a socket. A result of [NewSection] goes straight from its file to the socket, if the system supports that.
+func Send(socket Socket, body io.Reader) (sent int64, _ error) {
+	if s := findSection(body); s != nil && runtime.GOOS == "linux" { // elsewhere, sendfile does not advance the offset
+		length := s.left
+		err := s.sendfile(socket)
+		sent = length - s.left
+		if err != unix.EINVAL { // the file system does not support it
+			return sent, err
+		}
+	}
+	n, err := io.Copy(struct{ io.Writer }{socket}, body)
+	return sent + n, err
+}
+
+// findSection returns nil unless a body is a whole section. net/http limits a body to its Content-Length.
+func findSection(body io.Reader) *section {
+	if limited, ok := body.(*io.LimitedReader); ok {
+		if s, ok := limited.R.(*section); ok && s.left == limited.N {
+			return s
+		}
+	}
+	return nil
+}
+
+func (s *section) sendfile(socket syscall.Conn) error {
+	raw, err := socket.SyscallConn()
 	if err != nil {
 		return err
 	}

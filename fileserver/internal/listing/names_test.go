@@ -61,12 +61,12 @@ func TestListingsWithMarkersCacheOnlyNamesThatTheyCanReuse(t *testing.T) {
 		}}
 		ofToken := &window{began: -1} // a listing with a continuation token uses it after any change
 		dir.Cache.store(ofToken)
-		walk := Walk(func(p *Page) error { return p.Visit(dir, p.Reserve) })
+		walk := func(p *Page) error { return p.Visit(dir, p.reserve) }
 		for n := range int64(pages) {
 			dir.Stat.Ctim = unix.Timespec{Sec: row.changed + n*row.step}
-			p, err := walk.readPage(nil, nil, new(int32(1)), token{after: fmt.Sprintf("%04d", n)}, true)
-			if err != nil || p.last != fmt.Sprintf("%04d", n+1) {
-				t.Fatalf("%s: page %d ends with %q; %v", name, n, p.last, err)
+			p, err := Read(Query{After: fmt.Sprintf("%04d", n), IsMarker: true, Limit: 1}, walk)
+			if err != nil || p.Last != fmt.Sprintf("%04d", n+1) {
+				t.Fatalf("%s: page %d ends with %q; %v", name, n, p.Last, err)
 			}
 		}
 		if all := dir.Cache.windows; reads != row.reads || len(all) != 1+row.windows || all[0] != ofToken {

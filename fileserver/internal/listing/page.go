@@ -8,26 +8,66 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/versity/versitygw/s3response"
 	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/fileserver/internal/checksum"
 )
 
-// Page collects the objects and common prefixes of one response.
+// Query selects the entries of a page.
+type Query struct {
+	Prefix, Delimiter string
+	After             string // a key
+	Token             string // of ListObjectsV2
+	IsMarker          bool   // After is a marker, with which the other operations continue
+	Limit             int
+	EncodesKeys       bool // the response can have keys that XML cannot represent
+}
+
+// Entry is an object, a version or a delete marker.
+type Entry struct {
+	Key, ETag string
+	Size      int64
+	Modified  time.Time
+	Checksum  checksum.Sum // only its kind is listed
+
+	Version            string
+	IsLatest, IsMarker bool
+}
+
+// Page collects the entries and common prefixes of one response.
 type Page struct {
-	Objects  []s3response.Object
-	Prefixes []types.CommonPrefix
+	Query
+	Entries     []Entry
+	Prefixes    []string
+	IsTruncated bool
+	Last        string // the last key or common prefix
+	NextVersion string // the version marker after the last entry, if that is a version
 
 	token
-	prefix, delimiter string
-	room              int
-	began             time.Duration // of the whole listing, on [processClock]
-	hasMarker         bool          // it continues a listing that has no token
-	last              string
-	isTruncated       bool
+	room  int
+	began time.Duration // of the whole listing, on [processClock]
 }
+
+// Read returns the page that walk fills from the folder [Page.Start].
+func Read(q Query, walk func(*Page) error) (*Page, error) {
+	from, err := parseToken(q.Token)
+	if err != nil {
+		return nil, err
+	}
+	from.after = max(from.after, q.After)
+	p := &Page{Query: q, token: from, room: q.Limit}
+	p.began = p.join()
+	if p.room == 0 {
+		return p, nil
+	}
+	if err := walk(p); err != nil && err != ErrFull {
+		return nil, err
+	}
+	return p, nil
+}
+
+// NextToken returns the continuation token of a truncated page.
+func (p *Page) NextToken() string { return token{p.Last, p.marks}.String() }
 
 // ErrFull ends the walk of a page that has no room for a further entry.
 var ErrFull = errors.New("the page is full")
@@ -45,14 +85,14 @@ type Folder struct {
 }
 
 // Start returns the key of the deepest folder that contains all keys of the page.
-func (p *Page) Start() string { return p.prefix[:strings.LastIndex(p.prefix, "/")+1] }
+func (p *Page) Start() string { return p.Prefix[:strings.LastIndex(p.Prefix, "/")+1] }
 
 // Visit calls add, in order, with each key of a folder that can contribute to the page: the folder's own, and those of its files
 // and subfolders. It reads the folder before the first call.
 func (p *Page) Visit(dir *Folder, add func(key string) error) error {
 	prefix, from := p.boundsIn(dir.Key)
 	w, err := p.loadWindow(dir, prefix, from)
-	if err == nil && dir.Key > p.after && strings.HasPrefix(dir.Key, p.prefix) {
+	if err == nil && dir.Key > p.after && strings.HasPrefix(dir.Key, p.Prefix) {
 		err = add(dir.Key)
 	}
 	for err == nil {
@@ -78,7 +118,7 @@ func (p *Page) Visit(dir *Folder, add func(key string) error) error {
 
 // boundsIn returns the prefix of the names in a folder that can contribute to the page, and the lowest such name.
 func (p *Page) boundsIn(folderKey string) (prefix, from string) {
-	if rest, found := strings.CutPrefix(p.prefix, folderKey); found {
+	if rest, found := strings.CutPrefix(p.Prefix, folderKey); found {
 		prefix = rest
 	}
 	if rest, found := strings.CutPrefix(p.after, folderKey); found {
@@ -90,50 +130,46 @@ func (p *Page) boundsIn(folderKey string) (prefix, from string) {
 // isWanted reports whether a file or folder can add an entry that the listing does not have yet.
 func (p *Page) isWanted(key string) bool {
 	if common := p.CommonPrefix(key); common != "" {
-		return common > p.after && common != p.last
+		return common > p.after && common != p.Last
 	}
 	return key > p.after || strings.HasSuffix(key, "/") && strings.HasPrefix(p.after, key)
 }
 
 // CommonPrefix returns the entry that stands for a key with the page's prefix, or "" if the key is listed itself.
 func (p *Page) CommonPrefix(key string) string {
-	at := strings.Index(key[len(p.prefix):], p.delimiter)
-	if at < 0 || p.delimiter == "" {
+	at := strings.Index(key[len(p.Prefix):], p.Delimiter)
+	if at < 0 || p.Delimiter == "" {
 		return ""
 	}
-	return key[:len(p.prefix)+at+len(p.delimiter)]
+	return key[:len(p.Prefix)+at+len(p.Delimiter)]
 }
 
-// Reserve makes room for one more entry.
-func (p *Page) Reserve(key string) error {
+// reserve makes room for one more entry.
+func (p *Page) reserve(key string) error {
 	if p.room == 0 {
-		p.isTruncated = true
+		p.IsTruncated = true
 		return ErrFull
 	}
 	p.room--
-	p.last = key
+	p.Last = key
+	p.NextVersion = ""
 	return nil
 }
 
 // AddPrefix adds a result of [Page.CommonPrefix].
 func (p *Page) AddPrefix(prefix string) error {
-	if err := p.Reserve(prefix); err != nil {
+	if err := p.reserve(prefix); err != nil {
 		return err
 	}
-	p.Prefixes = append(p.Prefixes, types.CommonPrefix{Prefix: &prefix})
+	p.Prefixes = append(p.Prefixes, prefix)
 	return nil
 }
 
-// AddObject adds a current object.
-func (p *Page) AddObject(key, etag string, size int64, modified time.Time, sum checksum.Sum) error {
-	if err := p.Reserve(key); err != nil {
+// Add adds an entry.
+func (p *Page) Add(e Entry) error {
+	if err := p.reserve(e.Key); err != nil {
 		return err
 	}
-	o := s3response.Object{Key: &key, ETag: &etag, Size: &size, LastModified: &modified, StorageClass: types.ObjectStorageClassStandard}
-	if sum.Algorithm != "" {
-		o.ChecksumAlgorithm = []types.ChecksumAlgorithm{types.ChecksumAlgorithm(sum.Algorithm)}
-		o.ChecksumType = types.ChecksumType(sum.Type)
-	}
-	p.Objects = append(p.Objects, o)
+	p.Entries = append(p.Entries, e)
 	return nil
 }

@@ -3,12 +3,11 @@ package listing
 import (
 	"crypto/rand"
 	"encoding/base64"
-	"net/http"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/versity/versitygw/s3err"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
 // maxMarks is the number of processes that a continuation token remembers.
@@ -28,7 +27,7 @@ type token struct {
 func parseToken(text string) (token, error) {
 	data, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
-		return token{}, s3err.APIError{Code: "InvalidArgument", HTTPStatusCode: http.StatusBadRequest, Description: "The continuation token is not one that this server returned."}
+		return token{}, fault.InvalidArgument("continuation-token", text, "a token as this server returned it")
 	}
 	after, marks, _ := strings.Cut(string(data), "\x00")
 	return token{after, strings.Fields(marks)}, nil

@@ -2,24 +2,24 @@
 package multipart
 
 import (
+	"crypto/md5"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/http"
 	"strings"
 
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/versity/versitygw/backend"
-	"github.com/versity/versitygw/s3api/utils"
-	"github.com/versity/versitygw/s3err"
-	"github.com/versity/versitygw/s3response"
-
+	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/fileserver/internal/checksum"
+	"github.com/doorward/doorward/fileserver/internal/condition"
+	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
-// MaxParts is S3's highest part number.
-const MaxParts = 10000
+// S3's limits for the number of a part, and for the size of each part but the last.
+const (
+	MaxParts    = 10000
+	MinPartSize = 5 << 20
+)
 
 // Content describes a part, or the object that parts form. Its field names are a stored format.
 type Content struct {
@@ -28,121 +28,95 @@ type Content struct {
 	Size     int64
 }
 
-// Check compares the parts that a completion lists with the stored ones, and describes the object. kind has the algorithm
-// and type with which the upload was created. load is called for each part in order, and returns [fs.ErrNotExist] for a
-// missing part.
-func Check(in *s3.CompleteMultipartUploadInput, kind checksum.Sum, load func(number int32) (Content, error)) (object Content, _ error) {
-	parts, err := loadParts(in, load)
+// Listed is a part as a completion names it.
+type Listed struct {
+	Number   int32
+	ETag     string
+	Checksum string // can be empty
+}
+
+// Completion is the request that turns an upload into its object.
+type Completion struct {
+	Upload     string
+	Parts      []Listed     // at least one, in ascending order
+	Size       *int64       // of the object
+	Checksum   checksum.Sum // of the object; each field can be empty
+	Conditions condition.Write
+}
+
+// Check compares the listed parts with the stored ones, and describes the object. kind has the algorithm and type with which the
+// upload was created. load is called for each part in order, and returns [fs.ErrNotExist] for a missing part.
+func (c *Completion) Check(kind checksum.Sum, load func(number int32) (Content, error)) (object Content, _ error) {
+	parts, err := c.loadParts(load)
 	if err != nil {
 		return object, err
 	}
 	for _, p := range parts {
 		object.Size += p.Size
 	}
-	if in.MpuObjectSize != nil && *in.MpuObjectSize != object.Size {
-		return object, s3err.GetIncorrectMpObjectSizeErr(object.Size, *in.MpuObjectSize)
-	}
-	if in.ChecksumType != "" && string(in.ChecksumType) != kind.Type {
-		return object, s3err.GetChecksumTypeMismatchOnMpErr(types.ChecksumType(kind.Type))
-	}
-	given := checksum.In(in)
-	if given.Value != "" && kind.Algorithm == "" {
+	given := c.Checksum
+	switch {
+	case c.Size != nil && *c.Size != object.Size:
+		return object, fault.InvalidRequest(fmt.Sprintf("The parts have %d bytes, but x-amz-mp-object-size is %d.", object.Size, *c.Size))
+	case given.Type != "" && given.Type != kind.Type:
+		return object, fault.InvalidRequest(fmt.Sprintf("The upload was created with the checksum type %q, not with %q.", kind.Type, given.Type))
+	case given.Value != "" && kind.Algorithm == "":
 		return object, errUnannounced
 	}
-	object.ETag, err = backend.ComputeMultipartETagFromPartETags(in.MultipartUpload.Parts)
-	if err != nil || kind.Algorithm == "" {
-		return object, err
+	object.ETag = c.computeETag()
+	if kind.Algorithm == "" {
+		return object, nil
 	}
 	object.Checksum, err = Combine(kind, parts)
 	if err != nil {
 		return object, err
 	}
 	if computed := object.Checksum.Value; given.Value != "" && given.Value != computed && fmt.Sprint(given.Value, "-", len(parts)) != computed {
-		return object, s3err.GetChecksumBadDigestErr(types.ChecksumAlgorithm(kind.Algorithm))
+		return object, fault.BadDigest(kind.Algorithm)
 	}
 	return object, nil
 }
 
-var errUnannounced = s3err.APIError{
-	Code: "InvalidRequest", HTTPStatusCode: http.StatusBadRequest,
-	Description: "The checksum cannot be verified. Name its algorithm when you create the upload, and send that checksum with each part.",
-}
+var errUnannounced = fault.InvalidRequest("The checksum cannot be verified. Name its algorithm when you create the upload, and send that checksum with each part.")
 
-func loadParts(in *s3.CompleteMultipartUploadInput, load func(number int32) (Content, error)) (parts []Content, _ error) {
-	if err := checkList(in.MultipartUpload); err != nil {
-		return nil, err
-	}
-	for i, listed := range in.MultipartUpload.Parts {
-		p, err := load(*listed.PartNumber)
+func (c *Completion) loadParts(load func(number int32) (Content, error)) (parts []Content, _ error) {
+	for i, listed := range c.Parts {
+		p, err := load(listed.Number)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
-		sum := checksum.In(&listed).Value
-		if err != nil || !backend.AreEtagsSame(p.ETag, *listed.ETag) || sum != "" && sum != p.Checksum.Value {
-			return nil, s3err.GetInvalidPartErr(*in.UploadId, *listed.PartNumber, *listed.ETag)
+		if err != nil || !condition.IsSameETag(p.ETag, listed.ETag) || listed.Checksum != "" && listed.Checksum != p.Checksum.Value {
+			return nil, fault.InvalidPart(c.Upload, listed.Number, listed.ETag)
 		}
-		if i < len(in.MultipartUpload.Parts)-1 && p.Size < backend.MinPartSize {
-			return nil, s3err.GetEntityTooSmallErr(p.Size, backend.MinPartSize)
+		if i < len(c.Parts)-1 && p.Size < MinPartSize {
+			return nil, fault.BadRequest(sigv4.EntityTooSmall, "Each part but the last needs at least 5 MiB.",
+				"ProposedSize", fmt.Sprint(p.Size), "MinSizeAllowed", fmt.Sprint(MinPartSize))
 		}
 		parts = append(parts, p)
 	}
 	return parts, nil
 }
 
-func checkList(list *types.CompletedMultipartUpload) error {
-	if list == nil || len(list.Parts) == 0 {
-		return s3err.GetAPIError(s3err.ErrMalformedXML)
+// computeETag returns the MD5 of the parts' MD5s, and their number.
+func (c *Completion) computeETag() string {
+	digest := md5.New()
+	for _, p := range c.Parts {
+		raw, _ := hex.DecodeString(strings.Trim(p.ETag, `"`)) // an invalid ETag matches no part
+		digest.Write(raw)
 	}
-	var previous int32
-	for _, listed := range list.Parts {
-		switch {
-		case listed.PartNumber == nil || listed.ETag == nil:
-			return s3err.GetAPIError(s3err.ErrMalformedXML)
-		case *listed.PartNumber < 1:
-			return s3err.GetInvalidArgumentErr(s3err.InvalidArgCompleteMpPartNumber, fmt.Sprint(*listed.PartNumber))
-		case *listed.PartNumber <= previous:
-			return s3err.GetAPIError(s3err.ErrInvalidPartOrder)
-		}
-		previous = *listed.PartNumber
-	}
-	return nil
+	return fmt.Sprintf(`"%x-%d"`, digest.Sum(nil), len(c.Parts))
 }
 
 // Combine returns the checksum of the given algorithm and type for the concatenation of parts.
-func Combine(kind checksum.Sum, parts []Content) (_ checksum.Sum, err error) {
-	if kind.Type == string(types.ChecksumTypeFullObject) {
-		kind.Value = parts[0].Checksum.Value
-		for i := 1; i < len(parts) && err == nil; i++ {
-			kind.Value, err = utils.AddCRCChecksum(types.ChecksumAlgorithm(kind.Algorithm), kind.Value, parts[i].Checksum.Value, parts[i].Size)
-		}
-		return kind, err
+func Combine(kind checksum.Sum, parts []Content) (checksum.Sum, error) {
+	sums := make([]checksum.Part, len(parts))
+	for i, p := range parts {
+		sums[i] = checksum.Part{Value: p.Checksum.Value, Size: p.Size}
 	}
-	composite, err := utils.NewCompositeChecksumReader(utils.HashType(strings.ToLower(kind.Algorithm)))
-	for i := 0; i < len(parts) && err == nil; i++ {
-		err = composite.Process(parts[i].Checksum.Value)
-	}
-	if err != nil {
-		return kind, err
-	}
-	kind.Value = fmt.Sprint(composite.Sum(), "-", len(parts))
-	return kind, nil
+	return checksum.Combine(kind, sums)
 }
 
-// IsRetry reports whether a completion has already created the object that has this upload ID and ETag.
-func IsRetry(in *s3.CompleteMultipartUploadInput, uploadID, etag string) bool {
-	if uploadID == "" || uploadID != *in.UploadId || checkList(in.MultipartUpload) != nil {
-		return false
-	}
-	listed, err := backend.ComputeMultipartETagFromPartETags(in.MultipartUpload.Parts)
-	return err == nil && listed == etag
-}
-
-// NewResult returns the response to a completion.
-func NewResult(in *s3.CompleteMultipartUploadInput, object Content) s3response.CompleteMultipartUploadResult {
-	out := s3response.CompleteMultipartUploadResult{Bucket: in.Bucket, Key: in.Key, ETag: &object.ETag}
-	if object.Checksum.Value != "" {
-		object.Checksum.CopyTo(&out)
-		out.ChecksumType = new(types.ChecksumType(object.Checksum.Type))
-	}
-	return out
+// IsRetry reports whether the completion has already created the object that has this upload ID and ETag.
+func (c *Completion) IsRetry(uploadID, etag string) bool {
+	return uploadID == c.Upload && c.computeETag() == etag
 }

@@ -16,7 +16,7 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
-	"github.com/doorward/doorward/fileserver/internal/wait"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // Network is a network file system with two mounts, each with its own caches.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/fileserver"
-	"github.com/doorward/doorward/fileserver/internal/tier"
-	"github.com/doorward/doorward/fileserver/internal/wait"
+	"github.com/doorward/doorward/internal/tier"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // The access key of every server of a test.
@@ -39,7 +39,7 @@ func NewSocket(t testing.TB) string {
 
 // NewConfig returns the configuration of a server at a socket.
 func NewConfig(socket string) fileserver.Config {
-	return fileserver.Config{Address: socket, SocketMode: "0600", AccessKey: AccessKey, Secret: Secret}
+	return fileserver.Config{Address: socket, SocketMode: 0o600, AccessKey: AccessKey, Secret: Secret}
 }
 
 // watchedExpiry calls onEnd after each expiry of uploads.
@@ -57,6 +57,7 @@ func (w watchedExpiry) ExpireUploads(ctx context.Context, cutoff time.Time) {
 // that the test starts would skip the bucket at which that one is.
 func Serve(t testing.TB, files fileserver.Backend, config fileserver.Config) (c *Client, stop func()) {
 	t.Helper()
+	config.Log = t.Output()
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	expired := make(chan struct{})

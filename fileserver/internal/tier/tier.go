@@ -1,1 +1,0 @@
-../../../internal/tier/tier.go

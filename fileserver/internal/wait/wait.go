@@ -1,1 +1,0 @@
-../../../internal/wait/wait.go

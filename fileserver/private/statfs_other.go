@@ -1,9 +1,0 @@
-//go:build !linux
-
-package private
-
-import (
-	"golang.org/x/sys/unix"
-)
-
-func blockSize(stat *unix.Statfs_t) int64 { return int64(stat.Bsize) }
