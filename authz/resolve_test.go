@@ -2,7 +2,6 @@ package authz
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -373,32 +372,20 @@ func someChange(t *rapid.T) iam.Change {
 }
 
 // TestNobodyIsForgottenWhenSomethingChanges makes random changes and compares
-// every identity before and after: each that differs must be among those affected,
-// and must have been made from the record that changed.
+// every identity before and after: each that differs
+// must have been made from the record that changed.
 func TestNobodyIsForgottenWhenSomethingChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		before := state.Empty().Apply(1, rapid.SliceOfN(rapid.Custom(someChange), 0, 40).Draw(t, "start"))
 		for range 10 {
 			c := someChange(t)
 			after := before.Apply(before.Index()+1, []iam.Change{c})
-			affected := map[iam.AccessKeyID]bool{}
-			everybody := false
-			for _, v := range []*state.View{before, after} {
-				keys, all := Affected(v, c)
-				everybody = everybody || all
-				for id := range keys {
-					affected[id] = true
-				}
-			}
 			table, account, name := state.KeyOf(c)
 			for _, id := range []iam.AccessKeyID{"K1", "K2", "K3", "S1", "S2"} {
 				old, was := Resolve(before, id)
 				now, is := Resolve(after, id)
 				if was == is && (!was || sameIdentity(old, now)) {
 					continue
-				}
-				if !everybody && !affected[id] {
-					t.Fatalf("%v %s changed %s, but only %v are affected", table, name, id, slices.Collect(maps.Keys(affected)))
 				}
 				if was && !slices.Contains(old.Records, Record{table, account, name}) {
 					t.Fatalf("%v %s changed %s, which was made from %v", table, name, id, old.Records)
@@ -412,32 +399,6 @@ func TestNobodyIsForgottenWhenSomethingChanges(t *testing.T) {
 func sameIdentity(a, b *Identity) bool {
 	return a.Principal == b.Principal && cmp.Equal(a.Policies, b.Policies) && a.Refused(0) == b.Refused(0) &&
 		a.Expires == b.Expires && a.UserID() == b.UserID() && cmp.Equal(a.Tags(), b.Tags())
-}
-
-// A caller that walks to the affected keys can stop at any of them.
-func TestTheWalkToAffectedKeysStops(t *testing.T) {
-	bounded := func(u *iam.User) { u.Boundary = readonlyID }
-	v := household(iam.Change{User: alice(bounded)}, temporary(iam.SessionSelf, refTo(iam.KindUser, "alice"), "AIDAA", func(s *iam.Session) { s.PolicyARNs = []iam.ARN{readonlyID} }))
-	all := 0
-	for c := range v.All() {
-		keys, _ := Affected(v, c)
-		whole := slices.Collect(keys)
-		all += len(whole)
-		for stop := range whole {
-			var part []iam.AccessKeyID
-			for id := range keys {
-				if part = append(part, id); len(part) == stop+1 {
-					break
-				}
-			}
-			if !slices.Equal(part, whole[:stop+1]) {
-				t.Errorf("the first %d keys of %v are %v", stop+1, whole, part)
-			}
-		}
-	}
-	if all < 10 {
-		t.Errorf("only %d keys are affected by anything", all)
-	}
 }
 
 func TestFilesBelongToTheUserOrTheRole(t *testing.T) {

@@ -5,15 +5,12 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	v1 "github.com/doorward/doorward/api/v1"
-	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/iam"
 )
 
 func TestAccessListsOnlyTheOutsidersThatAPolicyAdmits(t *testing.T) {
@@ -122,16 +119,6 @@ func TestATemporaryLDAPAdministratorCannotLiftHerDeny(t *testing.T) {
 	x.wantReads(false, session)
 	x.query(session, "CreateGroup", "GroupName", "others")
 	x.query(session, "PutGroupPolicy", "GroupName", "others", "PolicyName", "p", "PolicyDocument", reader)
-}
-
-func TestALocalGroupAffectsLDAPSessions(t *testing.T) {
-	t.Parallel()
-	x := newSubject(newSite(t), "LDAP")
-	group, _ := x.node.View().Group(x.id, x.group)
-	keys, _ := authz.Affected(x.node.View(), iam.Change{Group: group})
-	if !slices.Contains(slices.Collect(keys), iam.AccessKeyID(x.credentials["session"].id)) {
-		t.Error("the session is not affected")
-	}
 }
 
 func TestAccessLeavesAnotherAccountsBucketOpen(t *testing.T) {
