@@ -62,9 +62,10 @@ func (m *matcher) principal() bool {
 	case ps.Not:
 		return m.bounded || !m.exempt()
 	}
-	signIn := m.request.Principal.SignInARN
-	return m.strongest() != noGrant ||
-		signIn != "" && slices.ContainsFunc(ps.List, func(p policy.Principal) bool { return p.Type == policy.AWS && iam.ARN(p.Value) == signIn })
+	isListed := func(arn iam.ARN) bool {
+		return arn != "" && slices.ContainsFunc(ps.List, func(p policy.Principal) bool { return p.Type == policy.AWS && iam.ARN(p.Value) == arn })
+	}
+	return m.strongest() != noGrant || isListed(m.request.Principal.SignInARN) || m.request.Principal.Provisioned.ContainsFunc(isListed)
 }
 
 // grant is how strongly an Allow names the caller. NotPrincipal names everyone

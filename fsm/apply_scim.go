@@ -2,8 +2,12 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
+	"slices"
+	"strings"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
 )
 
 // maxAttributes is the maximum size, in bytes, of the stored attributes of a provisioned user or group.
@@ -36,12 +40,48 @@ func (s *step) provision(c iam.Provision) *iam.Error {
 		return err
 	}
 	u, err := s.user(c.On)
-	if err == nil && !u.SCIM.Equal(c.SCIM) {
-		u = clone(u)
-		s.setSCIM(u, c.SCIM)
-		s.put(iam.Change{User: u})
+	if err != nil || u.SCIM.Equal(c.SCIM) {
+		return err
 	}
-	return err
+	u = clone(u)
+	s.setSCIM(u, c.SCIM)
+	u.SCIMProvider = cmp.Or(u.SCIMProvider, c.Provider)
+	s.put(iam.Change{User: u})
+	return nil
+}
+
+// recordSCIMProvider returns the change that gives an account's token the only provider with sign-in, if the token has no provider.
+func recordSCIMProvider(v *state.View, account iam.AccountID) []iam.Change {
+	u, ok := v.User(account, iam.SCIMUser)
+	if !ok || !u.SCIM.HasToken() || u.SCIMProvider != "" {
+		return nil
+	}
+	providers := without(slices.Collect(v.Providers(account, "")), func(p *iam.Provider) bool { return p.SignIn == nil })
+	if len(providers) != 1 {
+		return nil
+	}
+	u = clone(u)
+	u.SCIMProvider = providers[0].URL
+	return []iam.Change{{User: u}}
+}
+
+// nameTombstone records that a provisioned user who has left no longer has a name, which tokens from before then still have.
+func (s *step) nameTombstone(u *iam.User) iam.Change {
+	digest := iam.DigestOf(iam.IdentifierOfUserName(u.SCIM.Name))
+	return iam.Change{DeletedUser: &iam.DeletedUser{Account: u.Account, Digest: digest, Deleted: s.clock()}}
+}
+
+// recordFormerNames returns the tombstones for those earlier versions of provisioned users that were renamed while they are disabled.
+func (s *step) recordFormerNames(v *state.View, versions []*iam.User) (changes []iam.Change) {
+	for _, was := range versions {
+		if !was.SCIM.Pushed() || !was.IsDisabled() {
+			continue
+		}
+		if is, ok := v.ProvisionedUser(was.Account, was.ID); ok && is.IsDisabled() && !strings.EqualFold(is.SCIM.Name, was.SCIM.Name) {
+			changes = append(changes, s.nameTombstone(was))
+		}
+	}
+	return changes
 }
 
 // setSCIM sets the SCIM data of a user, with the ancestry of a new token.
@@ -59,6 +99,9 @@ func (s *step) setSCIM(u *iam.User, scim *iam.SCIM) {
 func (s *step) recordDeletedUser(u *iam.User) {
 	if u.SCIM == nil {
 		return
+	}
+	if u.SCIM.Pushed() && s.view.Level() >= iam.PersonLevel {
+		s.put(s.nameTombstone(u))
 	}
 	for _, id := range []string{u.SCIM.ExternalID, u.SCIM.Subject} {
 		if id != "" {

@@ -191,7 +191,9 @@ func attempt(next *state.Builder, now iam.Time, e *iam.Envelope, r *iam.Result) 
 	}
 	s.changed = append(s.listChanged(c), s.forgotten...)
 	retired := s.retireSecrets(c, r.Index)
+	persons := s.findChangedPersons()
 	s.commit(next, e)
+	s.linkPersons(next, persons)
 	s.updateTombstones(next, retired)
 	r.Count = s.count
 	return s, nil

@@ -82,9 +82,13 @@ func (m *Machine) Load(s *wire.Snapshot) {
 // whatever the clock says. A store below [iam.HistoryLevel] cannot record when, so the state is first raised to a level that the
 // only member supports.
 func (m *Machine) BeginEpoch(epoch uint64, now iam.Time, level uint16) {
-	raise := Rehearse(m.View(), m.time)
-	_ = raise.Do(iam.RaiseLevel{Level: level}) // fails only before the store is initialized
-	v := m.View().Apply(m.View().Index(), raise.Changes())
+	next := m.View().Edit()
+	raise := step{view: next.Peek(), now: m.time, proposed: m.time}
+	_ = raise.do(iam.RaiseLevel{Level: level}) // fails only before the store is initialized
+	persons := raise.findChangedPersons()
+	raise.applyTo(next)
+	raise.linkPersons(next, persons)
+	v := next.View(m.View().Index())
 	store := v.Store()
 	store.Epoch = epoch
 	if v.Level() >= iam.HistoryLevel {

@@ -94,6 +94,11 @@ func ClaimValues(claims []Claim, name string) []string {
 	return nil
 }
 
+// Equal reports whether two claims have the same name and values.
+func (c Claim) Equal(other Claim) bool {
+	return c.Name == other.Name && slices.Equal(c.Values, other.Values)
+}
+
 // Ungrouped returns an SSO user without the groups and the suspension that follow from mappings.
 func (u *User) Ungrouped() User {
 	plain := *u

@@ -1,6 +1,26 @@
 package iam
 
-import "bytes"
+import (
+	"bytes"
+	"strings"
+)
+
+// SCIMUser is the user as which an identity provider makes SCIM changes.
+const SCIMUser = "scim"
+
+// NameClaims are the claims of an SSO user that are compared with the userName of provisioned users.
+var NameClaims = []string{"email", "preferred_username"}
+
+// ClaimedNames returns the values of the [NameClaims].
+func (u *User) ClaimedNames() (names []string) {
+	for _, claim := range NameClaims {
+		names = append(names, ClaimValues(u.Claims, claim)...)
+	}
+	return names
+}
+
+// IdentifierOfUserName returns the id that finds a provisioned user, or its tombstone, by userName.
+func IdentifierOfUserName(name string) string { return "userName:" + strings.ToLower(name) }
 
 // SCIM holds the attributes of a user or group as an identity provider provisioned them. Token is set on the user as whom
 // the provider makes its SCIM calls.

@@ -82,7 +82,13 @@ func (c *Client) AllowSignIn(ctx context.Context, provider iam.ARN, to *v1.SignI
 
 // CreateSCIMToken creates the token with which an identity provider provisions the account. It replaces the previous token.
 func (c *Client) CreateSCIMToken(ctx context.Context) (v1.SCIM, Meta, error) {
-	s, meta, err := Do(ctx, c, v1.CreateSCIMToken, v1.None{})
+	return c.CreateSCIMTokenFor(ctx, "")
+}
+
+// CreateSCIMTokenFor is [Client.CreateSCIMToken] with the URL of the provider whose SSO users are matched by name, unless it is empty.
+func (c *Client) CreateSCIMTokenFor(ctx context.Context, provider string) (v1.SCIM, Meta, error) {
+	provider = strings.TrimPrefix(strings.TrimPrefix(provider, "https://"), "http://")
+	s, meta, err := Do(ctx, c, v1.CreateSCIMToken, v1.None{}, v1.SCIMProvider.Is(provider))
 	s.URL = c.Endpoint() + s.URL
 	return s, meta, err
 }

@@ -82,6 +82,8 @@ func (o *expiryCheck) renewsCredential(e *effect.Effect) bool {
 // expires.
 func (o *expiryCheck) removesDeny(e *effect.Effect) bool {
 	switch e.Aspect {
+	case effect.Exists:
+		return e.Deleted && e.Subject.Kind == iam.KindUser && o.before.isOtherRecord(e.Subject)
 	case effect.Attached:
 		return e.NewExpiry == 0 && o.denies(o.before.document(iam.ARN(e.Name))) && o.before.has(e.Subject)
 	case effect.Inline:
@@ -263,7 +265,7 @@ func (o *expiryCheck) isNamed(arn iam.ARN) bool {
 	switch kind {
 	case "user":
 		u, ok := o.after.findUser()
-		return ok && u.ARN() == arn
+		return ok && u.ARN() == arn || o.from.Principal.Provisioned.ContainsFunc(func(own iam.ARN) bool { return own == arn })
 	case "assumed-role":
 		name, _, _ = strings.Cut(name, "/")
 	case "role":

@@ -92,7 +92,7 @@ func (c *credentials) skipReason(r *iam.Changed, t *target) string {
 	later := c.later[recordKey{iam.TableAccessKeys, "", string(id)}] // service accounts have an access key record too
 	now, exists := c.View.AccessKey(id)
 	owner := recordKey{iam.TableUsers, parent.Account, iam.Fold(parent.Name)}
-	departedIn := c.departures.findChange(c.planned(owner).User)
+	departedIn := c.departures.findChange(c.View, c.planned(owner).User)
 	byUser := actor.Account() == parent.Account && iam.Fold(entity.UserOf(actor)) == iam.Fold(parent.Name) && !c.freed[owner]
 	switch {
 	case sa != nil && sa.IsLink() && key != nil && c.revokes(key) && (key.Is.AccessKey == nil || !key.Is.AccessKey.Quarantined):
@@ -205,7 +205,10 @@ func (u *undoer) hasDeprovisionedOwner(k *iam.AccessKey) bool {
 		return false
 	}
 	owner := u.planned(recordKey{iam.TableUsers, sa.Account, iam.Fold(sa.Parent)}).User
-	return owner != nil && owner.Role != "" && entity.DeprovisionedAt(u.View, sa.Account, owner.Person.Subject, owner.Object()) > owner.SignedIn
+	if owner == nil || owner.Role == "" {
+		return false
+	}
+	return entity.DeprovisionedAt(u.View, sa.Account, append(owner.ExternalIDs(), u.View.NamesToMatch(owner)...)...) > owner.SignedIn
 }
 
 // disableKey plans a disabled copy of a key and of its service account, and returns the kind of key for a message.

@@ -4,6 +4,7 @@ import (
 	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/api/settle"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
 )
 
 // The keys of a user whom SCIM has deactivated stay disabled if the user returns. The deactivation does not write a key that is already
@@ -23,13 +24,13 @@ func (d departures) addFrom(e *iam.HistoryEntry, r *iam.Changed) {
 	if !settle.HasDeparted(r.Is.User) || settle.HasDeparted(r.Was.User) {
 		return
 	}
-	for _, id := range r.Is.User.Identifiers() {
+	for _, id := range append(r.Is.User.Identifiers(), iam.IdentifierOfUserName(r.Is.User.SCIM.Name)) {
 		d[id] = append(d[id], departure{r.Is.User, idOf(e)})
 	}
 }
 
 // findChange returns the ID of a change in which the person that a user represents has departed, or "". The user may be nil.
-func (d departures) findChange(u *iam.User) string {
+func (d departures) findChange(v *state.View, u *iam.User) string {
 	if u == nil {
 		return ""
 	}
@@ -39,6 +40,11 @@ func (d departures) findChange(u *iam.User) string {
 			if ancestry.BelongsTo(&holder, x.user) {
 				return x.change
 			}
+		}
+	}
+	for _, id := range v.NamesToMatch(u) {
+		if len(d[id]) > 0 {
+			return d[id][0].change
 		}
 	}
 	return ""

@@ -114,7 +114,8 @@ func (a *audience) relateUser(u *iam.User) (r relation) {
 	if u.DN != "" && a.named[iam.ARN("arn:aws:sts::"+string(u.Account)+":federated-user/"+u.Name)] {
 		r.direct = true
 	}
-	r.hasClass = a.uniform && !r.direct && !own.covers && u.Boundary == "" && u.Status == iam.Active
+	r.hasClass = a.uniform && !r.direct && !own.covers && u.Boundary == "" && u.Status == iam.Active &&
+		len(u.DenyGroups)+len(u.DenyUsers) == 0 && u.DisabledAs == ""
 	a.key = a.key[:0]
 	for _, name := range u.MemberOf() {
 		g := a.groupRelevance(name)

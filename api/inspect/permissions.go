@@ -2,10 +2,13 @@ package inspect
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 )
@@ -16,6 +19,7 @@ const (
 	inline         = "inline"
 	byGroup        = "group"
 	byRole         = "role"
+	inheritedDeny  = "inherited-deny"
 	byBoundary     = "boundary"
 	serviceControl = "service-control"
 )
@@ -60,6 +64,9 @@ func collectPermissions(c *call.Call, e entity.Holder) []v1.Permission {
 			}
 			e.Boundary = role.Boundary
 		}
+		for _, p := range listInherited(c, u) {
+			all = append(all, describeInherited(p))
+		}
 	}
 	if e.Boundary != "" {
 		all = append(all, v1.Permission{Source: byBoundary, Policy: entity.LastSegment(e.Boundary), ARN: e.Boundary})
@@ -75,6 +82,27 @@ func collectPermissions(c *call.Call, e entity.Holder) []v1.Permission {
 		}
 	}
 	return all
+}
+
+// listInherited returns the policies of the person's other records that have a Deny.
+func listInherited(c *call.Call, u *iam.User) []authz.InheritedPolicy {
+	return slices.DeleteFunc(authz.ListInherited(c.View, u), func(p authz.InheritedPolicy) bool {
+		return !c.Node.Document(policy.Identity, p.Document).Denies()
+	})
+}
+
+func describeInherited(p authz.InheritedPolicy) v1.Permission {
+	x := v1.Permission{Source: inheritedDeny, Policy: p.Name}
+	if strings.HasPrefix(p.Name, "arn:") {
+		x.ARN = iam.ARN(p.Name)
+		x.Policy = entity.LastSegment(x.ARN)
+	}
+	if p.From.Kind == iam.KindGroup {
+		x.Group = p.From.Name
+	} else {
+		x.User = p.From.Name
+	}
+	return x
 }
 
 // capExpiration makes the policies of a group expire no later than the membership. Zero means no expiration.

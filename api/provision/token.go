@@ -55,16 +55,20 @@ func isToken(u *iam.User, token string) bool {
 
 // CreateToken creates the account's SCIM token, replacing any previous token.
 func CreateToken(c *call.Call) (*v1.SCIM, error) {
+	provider := c.Form[v1.SCIMProvider.Name]
+	if err := checkProvider(c, provider); err != nil {
+		return nil, err
+	}
 	token := tokenPrefix + string(c.Caller.Account) + "-" + base64.RawURLEncoding.EncodeToString(c.Random(32))
 	hash := sha256.Sum256([]byte(token))
 	scim := &iam.SCIM{Token: hash[:]}
 	ref := iam.Ref{Account: c.Caller.Account, Kind: iam.KindUser, Name: entity.SCIMUser}
-	var cmd iam.Command = iam.Provision{On: ref, SCIM: scim}
+	var cmd iam.Command = iam.Provision{On: ref, SCIM: scim, Provider: provider}
 	switch u, exists := c.View.User(ref.Account, ref.Name); {
 	case !exists:
 		cmd = iam.CreateUser{User: iam.User{
 			Account: ref.Account, Name: entity.SCIMUser, Path: entity.SCIMPath, ID: c.NewUniqueID("AIDA"), Created: c.Now, Status: iam.Active, SCIM: scim,
-			Inline: []iam.InlinePolicy{{Name: entity.SCIMUser, Document: scimUserPolicy}},
+			Inline: []iam.InlinePolicy{{Name: entity.SCIMUser, Document: scimUserPolicy}}, SCIMProvider: provider,
 		}}
 	case u.Path != entity.SCIMPath || u.SCIM != nil && len(u.SCIM.Token) == 0:
 		return nil, iam.Errorf(iam.EntityAlreadyExists, "The account already has an unrelated user %s. Rename that user: the identity provider makes its changes under this name.", u.Name)
@@ -77,6 +81,20 @@ func CreateToken(c *call.Call) (*v1.SCIM, error) {
 	return answer, nil
 }
 
+// checkProvider validates the provider of a new token, which is optional.
+func checkProvider(c *call.Call, url string) error {
+	if url == "" {
+		return nil
+	}
+	if p, exists := c.View.Provider(c.Caller.Account, url); !exists || p.URL != url {
+		return iam.Errorf(iam.NoSuchEntity, "The account has no identity provider %q. Register it with `doorward oidc create`.", url)
+	}
+	if !c.View.MayProvision(c.Caller.Account, url) {
+		return iam.Errorf(iam.InvalidInput, "The account is provisioned by %s. To change the provider, first delete the user %s.", c.View.SCIMProvider(c.Caller.Account), entity.SCIMUser)
+	}
+	return nil
+}
+
 // Get returns whether the account has a token, and the numbers of provisioned users and groups.
 func Get(c *call.Call) (*v1.SCIM, error) {
 	if entity.IsSCIMUnmatched(c.View, c.Caller.Account) {
@@ -86,13 +104,13 @@ func Get(c *call.Call) (*v1.SCIM, error) {
 }
 
 func describeToken(c *call.Call) *v1.SCIM {
-	x := &v1.SCIM{URL: prefix, Matched: new(int)}
+	x := &v1.SCIM{URL: prefix, Matched: new(int), Provider: c.View.SCIMProvider(c.Caller.Account)}
 	if u, ok := c.View.User(c.Caller.Account, entity.SCIMUser); ok {
 		x.Enabled = u.SCIM != nil && len(u.SCIM.Token) > 0 && u.Status == iam.Active
 	}
 	for u := range provisionedUsers(c) {
 		x.Users++
-		if len(ancestry.SSOUsersOf(c.View, u)) > 0 {
+		if len(ancestry.FederatedUsersOf(c.View, u)) > 0 {
 			*x.Matched++
 		}
 	}

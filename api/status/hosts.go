@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -64,6 +65,9 @@ func (c *checker) checkEachHost() {
 		listed[s.Name] = true
 		for _, f := range c.diagnoseHost(&s) {
 			c.raiseAt(health.Host, f.Named(s.Name))
+		}
+		if s.DelaysRaise {
+			c.raise(health.HostDelaysUpgrade.New("it delays cluster version %d, because its version is %s", iam.PersonLevel, cmp.Or(s.Version, "unknown")).Named(s.Name))
 		}
 	}
 	for _, e := range c.enrolled {

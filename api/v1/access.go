@@ -258,6 +258,8 @@ type Held struct {
 	Expires  string  `json:"expires,omitempty"`
 	LastUsed string  `json:"last_used,omitempty"` // the day on which the holder, or a member of the group, used this access
 
+	// InheritedDenies lists, for display, the policies of the person's other records whose Deny statements limit this access, each with its source.
+	InheritedDenies string `json:"inherited_denies,omitempty"`
 	// BucketUnknown is set if only the action of that use is known. It may have been on resources that this does not cover.
 	BucketUnknown bool `json:"bucket_unknown,omitempty"`
 	// UsedElsewhere is set if its actions were used in the last 90 days, but only on other resources. Earlier use is unknown.

@@ -97,8 +97,9 @@ type Policies struct {
 
 // Permission is a policy that applies to a user or role.
 type Permission struct {
-	// Source is direct, inline, group, role, boundary or service-control.
+	// Source is direct, inline, group, role, inherited-deny, boundary or service-control. Of an inherited-deny, only the Deny statements apply.
 	Source string  `json:"source"`
+	User   string  `json:"user,omitempty"` // that has an inherited-deny, unless a group has it
 	Group  string  `json:"group,omitempty"`
 	Role   string  `json:"role,omitempty"` // of an SSO user
 	Policy string  `json:"policy"`

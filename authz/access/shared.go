@@ -59,6 +59,9 @@ func (q *Question) encodeValues(keys []string) string {
 
 // reducePrincipal clears the ARNs of a caller that the bucket policy does not name.
 func (q *Question) reducePrincipal(who authz.Principal) authz.Principal {
+	if !who.Provisioned.ContainsFunc(func(arn iam.ARN) bool { return q.named[arn] }) {
+		who.Provisioned = ""
+	}
 	if !q.named[who.ARN] && !q.named[who.RoleARN] && !q.named[who.UserARN] && !q.named[who.SignInARN] {
 		who.ARN, who.RoleARN, who.UserARN, who.SignInARN = "", "", "", ""
 	}

@@ -15,6 +15,12 @@ var (
 		Remedy:  "Start Doorward on that host, or fix its network. Upgrade it if it runs a build before the previous release. If the store was restored from before a rotation of its certificate authority, the host needs a new join token. If the host is retired and has a join token, delete the token.",
 		Command: "doorward cluster token list",
 	})
+	HostDelaysUpgrade = declare(Condition{
+		Code: "host_delays_upgrade", Component: Host, Severity: Note,
+		Title:   "An S3 host delays the new cluster version",
+		Summary: "The features of the new release are not in effect yet.",
+		Remedy:  "Upgrade that host. A host that is not connected counts until max_staleness has passed, or its join token is deleted.",
+	})
 	HostRejected = declare(Condition{
 		Code: "host_rejected", Component: Host, Severity: Warning,
 		Title:   "The store rejects an S3 host",

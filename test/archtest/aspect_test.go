@@ -13,13 +13,11 @@ import (
 // readWithoutGranting are the fields that the deciding packages read although no value grants access, each with the reason.
 var readWithoutGranting = map[string]string{
 	"Bucket.CreateRequest":  "it identifies the retry of a CreateBucket",
-	"Group.SCIM":            "it marks the groups that an identity provider manages",
 	"Provider.SignOut":      "it selects the page that follows a sign-out",
 	"Role.MaxSession":       "no session outlives the permission to assume its role",
 	"ServiceAccount.Label":  "it marks links, whose policy is a field of its own",
 	"ServiceAccount.Origin": "it marks the service accounts that an import can prune",
 	"Store.Alias":           "it is shown in the record of the first account",
-	"User.SCIM":             "it marks the users that an identity provider manages, and its token has the aspect SCIMToken",
 }
 
 func TestFieldsThatDecisionsReadHaveAGrantingAspect(t *testing.T) {

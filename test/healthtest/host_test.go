@@ -3,10 +3,12 @@
 package healthtest
 
 import (
+	"fmt"
 	"path/filepath"
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/embed"
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
@@ -38,6 +40,30 @@ var hostRows = []row{{
 		}
 	},
 	want: conditions{health.HostDisconnected},
+}, {
+	name: "a gateway of unknown version is down while the node is upgraded",
+	tune: func(c *cluster.Config) { c.Level = iam.PersonLevel - 1 },
+	cause: func(s *site) func() {
+		old := s.newGateway("old")
+		old.start()
+		time.Sleep(10 * time.Second)
+		old.stop()
+		s.Node(0).Config().Level = iam.PersonLevel
+		s.restart(0)
+		return func() {
+			if level := s.Node(0).View().Level(); level >= iam.PersonLevel {
+				s.t.Errorf("the cluster version is already %d", level)
+			}
+			old.start()
+			s.await("the cluster version increases", time.Minute, func() error {
+				if level := s.Node(0).View().Level(); level < iam.PersonLevel {
+					return fmt.Errorf("the cluster version is %d", level)
+				}
+				return nil
+			})
+		}
+	},
+	want: conditions{health.HostDisconnected, health.HostDelaysUpgrade},
 }, {
 	name: "a gateway is cut off for longer than max_staleness",
 	cause: func(s *site) func() {

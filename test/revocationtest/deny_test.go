@@ -123,10 +123,10 @@ var exceptions = []exception{
 	{"SSO", `.*, (user .*|bucket for the own ARN), all: rejected .*`, "The store rejects policies and a boundary on an SSO user"},
 	{"LDAP,renamed LDAP", `.*, user attached, all: rejected .*`, "rejects attaching a managed policy to an LDAP user"},
 
-	{"renamed LDAP", `.*, (user .*|group .*|bucket .* ARN), session: no effect`, "A renamed entry gets a new user"},
-	{"SCIM with SSO", `.*, (user .*|group .*|bucket .* ARN), session: no effect`, "do not apply to the person's SSO sessions"},
-	{"LDAP", `.*, group condition on a user's tag, session: no effect`, "The user's tags do not set"},
-	{"SSO", `.*, group condition on a user's tag, .*: no effect`, "The user's tags do not set"},
+	{"renamed LDAP,SCIM with SSO", `.*, (user boundary|bucket condition on the ARN), .*: no effect`, "The boundary, tags and ARN of a user"},
+	{"renamed LDAP", `Deny, bucket for the own ARN, session: no effect`, "The boundary, tags and ARN of a user"},
+	{"LDAP,renamed LDAP", `.*, group condition on a user's tag, session: no effect`, "do not set `aws:PrincipalTag`"},
+	{"SSO,SCIM with SSO", `.*, group condition on a user's tag, .*: no effect`, "do not set `aws:PrincipalTag`"},
 	{"local,SCIM,tenant,LDAP", `.*, bucket condition on the ARN, federation token: no effect`, "is that of the federated user or the role"},
 	{"LDAP", `.*, bucket condition on the ARN, session: no effect`, "is that of the federated user or the role"},
 	{"SSO", `.*, bucket condition on the ARN, .*: no effect`, "is that of the federated user or the role"},
@@ -134,6 +134,7 @@ var exceptions = []exception{
 	{"role,SSO,SCIM with SSO", `.*, role variable of a session tag, (session|service account|link): no effect`, "only the credentials that have them"},
 
 	{ownKinds + ",tenant", `Allow, (.* boundary|service control policy), .*: no effect`, "grant nothing"},
+	{"renamed LDAP,SCIM with SSO", `Allow, (user .*|group .*|bucket for the own ARN), .*: no effect`, "An Allow never spreads"},
 	{ownKinds, `Allow, bucket for the account, .*: no effect`, "names only the bucket's own account"},
 	{"LDAP,renamed LDAP", `Allow, bucket (for everyone|condition|pattern).*, session: no effect`, "An LDAP session is allowed access only"},
 	{"LDAP", `Allow, bucket for the own ARN, session: no effect`, "An LDAP session is allowed access only"},

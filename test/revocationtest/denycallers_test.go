@@ -37,14 +37,16 @@ var subjectKinds = map[string]func(x *subject){
 	},
 	"SCIM with SSO": func(x *subject) {
 		x.user = "pushed"
-		x.provision(x.user, "subject-of-ann")
+		x.provision(x.user, "ann")
 		x.joinTeam()
-		p := x.startProvider()
-		p.register(x.tenant, "")
-		x.query(x.admin, "DeleteRolePolicy", "RoleName", "staff", "PolicyName", "p")
-		x.useRole("staff")
-		x.credentials["session"] = x.must(p.signIn(x.tenant, "staff", `"staff"`)).credential()
-		x.signedInAs = x.userIn("staff")
+		m := &mapped{x.tenant, x.startProvider()}
+		m.p.register(x.tenant, "")
+		x.query(x.admin, "CreateGroup", "GroupName", "staff")
+		x.must(m.change(x.admin, "map", "staff", "sso"))
+		x.useRole("sso")
+		x.credentials["session"] = m.enter("staff")
+		x.signedInAs = x.userIn("sso")
+		x.addDerived(x.credentials["session"])
 	},
 	"LDAP": func(x *subject) {
 		x.signInWithLDAP()

@@ -58,6 +58,7 @@ const sources = {
   inline: () => "Inline",
   group: (p) => ["Group ", might("iam:GetGroup") ? link(p.group, "groups", p.group) : p.group],
   role: (p) => ["Role ", might("iam:GetRole") ? link(p.role, "roles", p.role) : p.role],
+  "inherited-deny": (p) => ["Deny only, inherited from ", p.group ? sources.group(p) : ["User ", p.user]],
   boundary: () => "Permissions boundary: limits the other policies",
   "service-control": () => "Service control policy: limits all principals",
 };

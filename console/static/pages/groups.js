@@ -51,7 +51,7 @@ const rename = (GroupName) => dialog({
 });
 
 const reach = "These permissions apply to the members' access keys and service accounts. They apply to SSO "
-  + "sessions only through an SSO mapping. That is also true of a Deny, so provisioned members cannot sign in until a mapped group has it too.";
+  + "sessions only through an SSO mapping. A Deny also applies to the SSO users of provisioned members, except in a separate role.";
 
 export const group = (GroupName, tab) => [
   head(["groups", "Groups"], face(GroupName, "group"), GroupName, "Members inherit the permissions of the group", might("iam:PutGroupPolicy") && button("Grant access", () => give({ kind: "group", name: GroupName }), "main", "plus"),

@@ -140,6 +140,7 @@ const signIn = (name, read) => section("Sign-in", async () => {
   return [facts({
     "Sign-in method": by ? [element("bdi", {}, by.provider), " as ", element("bdi", {}, by.subject)] : u.access_key_id ? ["The name ", code(u.access_key_id), " and a secret key", u.access_key_id !== u.name && note(notItsName(u.name).replace("below", "above"))] : isLDAP ? "LDAP password" : "Access keys only",
     Role: by && link(role, "roles", role), "Last sign-in": by && when(by.last), Status: state(u.suspension ? "Suspended" : u.status), Created: when(u.created),
+    "Disabled as": u.disabled_as && link(u.disabled_as, "users", u.disabled_as),
     "POSIX IDs": u.posix && [`${u.posix.uid}:${u.posix.gid}`, u.posix_note && note(u.posix_note)], ARN: code(u.arn),
     "Permissions boundary": u.permissions_boundary && link(u.permissions_boundary.split("/").pop(), "policies", u.permissions_boundary),
     Tags: u.tags?.map(({ key, value }, i) => [i ? ", " : "", element("bdi", {}, key), "=", element("bdi", {}, value)]),

@@ -24,6 +24,8 @@ const kinds = { all: ["All"], ending: ["With expiration", (r) => r.expires], idl
 
 const describeUse = (r) => (r.used_elsewhere ? "Not in 90 days" : [lastUse(r.last_used), r.bucket_unknown && note("Used, bucket unknown")]);
 
+const describeGrant = (r) => [what(r), r.inherited_denies && note(`Limited by a Deny in ${r.inherited_denies}`)];
+
 const describeExpiry = ({ expires }) =>
   (expires ? [when(expires), Date.parse(expires) <= now().getTime() && note("Expired")] : "Never");
 
@@ -43,6 +45,6 @@ const isOwn = ({ kind, name }) => ({ user: name === who.user, group: ownGroups.h
 export const review = () => [title("Access"), note("All permissions of users, applications and groups. Select the permissions that are no longer needed, and revoke them."), finder({
   titles: ["Principal", "Permission", "Granted", "Last used", "Expires"], headers: ["Who", "Has", "Since", "Last used", "Ends"], name: (r) => `${r.name}: ${r.what}`, kinds, file: "access-review", empty: "No permissions granted yet.",
   records,
-  cells: (r) => [named(face(r.name, r.kind), link(r.name, pages[r.kind] || "users", r.name)), what(r), r.since ? since(r.since) : r.via ? `By the ${r.via}` : "", describeUse(r), describeExpiry(r)],
+  cells: (r) => [named(face(r.name, r.kind), link(r.name, pages[r.kind] || "users", r.name)), describeGrant(r), r.since ? since(r.since) : r.via ? `By the ${r.via}` : "", describeUse(r), describeExpiry(r)],
   actions: [{ verb: "Revoke", needs: "iam:DeleteUserPolicy", danger: true, text: "The selected permissions are revoked immediately. Access from other sources is not affected.", change, last: isOwn, run: end }],
 })];
