@@ -16,7 +16,7 @@ import (
 
 const (
 	groupsOfNames      = "(&(objectClass=groupOfNames)(member=%d))"
-	defaultGroupFilter = "(|" + groupsOfNames + "(&(objectClass=posixGroup)(memberUid=%s)))"
+	defaultGroupFilter = "(|" + groupsOfNames + "(&(objectClass=posixGroup)(|(memberUid=%s)(member=%d)(uniqueMember=%d))))"
 
 	// inChain is Active Directory's matching rule for nested groups. Each use is expensive for the server.
 	inChain = ":1.2.840.113556.1.4.1941:"
@@ -52,7 +52,11 @@ var errTooManyGroups = errors.New("the user is in too many groups")
 
 // addGroups adds the groups that the filter finds for a user, the user's primary group, and the groups around these.
 func (d *Directory) addGroups(conn *ldap.Conn, p *Person, user *ldap.Entry) error {
-	listing, primary := filled(d.config.GroupFilter, p.Name, p.DN), d.primaryFilters(p, user)
+	filter, err := d.widenGroupFilter(conn, p.Name, user)
+	if err != nil {
+		return err
+	}
+	listing, primary := filled(filter, p.Name, p.DN), d.primaryFilters(p, user)
 	if d.config.findsOuterGroups() {
 		outer, err := d.addMatching(conn, p, primary)
 		if err == nil {
@@ -60,7 +64,6 @@ func (d *Directory) addGroups(conn *ldap.Conn, p *Person, user *ldap.Entry) erro
 		}
 		return err
 	}
-	var err error
 	for filters := listing + primary; filters != "" && err == nil; {
 		filters, err = d.addMatching(conn, p, filters)
 	}
