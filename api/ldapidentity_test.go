@@ -127,6 +127,9 @@ func (p people) Check(context.Context, ...string) ([]string, error) { return nil
 func (p people) Locate(_ context.Context, dn, _ string) (ldap.Entry, error) {
 	return ldap.Entry{DN: dn}, nil
 }
+
+func (p people) HidesMembers(context.Context, string, string) (bool, error) { return false, nil }
+
 func (p people) Mapping() map[string][]string  { return nil }
 func (p people) POSIXSource() *iam.POSIXSource { return nil }
 

@@ -14,6 +14,7 @@ type Directory interface {
 	Find(ctx context.Context, name string) (ldap.Person, error)
 	Check(ctx context.Context, more ...string) (missing []string, err error)
 	Locate(ctx context.Context, dn, uuid string) (ldap.Entry, error)
+	HidesMembers(ctx context.Context, dn, uuid string) (bool, error)
 	Mapping() map[string][]string
 	POSIXSource() *iam.POSIXSource
 }

@@ -142,6 +142,8 @@ func (d *directory) Locate(_ context.Context, dn, uuid string) (ldap.Entry, erro
 	return ldap.Entry{DN: dn, UUID: uuid}, d.err()
 }
 
+func (*directory) HidesMembers(context.Context, string, string) (bool, error) { return false, nil }
+
 func (*directory) Mapping() map[string][]string { return nil }
 
 func (*directory) POSIXSource() *iam.POSIXSource { return nil }
