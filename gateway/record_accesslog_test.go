@@ -93,13 +93,19 @@ func serveEmptyLog(w http.ResponseWriter, r *http.Request) {
 
 // federate returns a federated session that is limited to S3.
 func federate(t *testing.T, by sigv4.Credentials, name string) sigv4.Credentials {
-	query := url.Values{"Action": {"GetFederationToken"}, "Version": {"2011-06-15"}, "Name": {name}, "Policy": {`{"Version":"2012-10-17","Statement":[{` + everything + `}]}`}}
+	return beginSession(t, by, url.Values{"Action": {"GetFederationToken"}, "Name": {name}, "Policy": {`{"Version":"2012-10-17","Statement":[{` + everything + `}]}`}})
+}
+
+// beginSession returns the session that a call of STS creates.
+func beginSession(t *testing.T, by sigv4.Credentials, query url.Values) sigv4.Credentials {
+	query.Set("Version", "2011-06-15")
 	r := request(t, sigv4.Credentials{}, "GET", worldOf(t).iam, "/?"+encodeQuery(query), "", nil)
 	if err := sigv4.Sign(r, by, "us-east-1", sigv4.STS, sigv4.HexBody(nil), now()); err != nil {
 		t.Fatal(err)
 	}
 	var response struct {
-		Session client.Session `xml:"GetFederationTokenResult"`
+		Metadata struct{}       `xml:"ResponseMetadata"`
+		Session  client.Session `xml:",any"`
 	}
 	if _, text := send(t, r); xml.Unmarshal([]byte(text), &response) != nil || response.Session.AccessKeyID == "" {
 		t.Fatal(text)

@@ -22,6 +22,7 @@ func provenanceOf(who *authz.Identity) protocol.Credential {
 	default:
 		c.PrincipalID = string(ownerOf(who).Account)
 	}
+	c.SourceIdentity = strings.ReplaceAll(who.SourceIdentity(), "\n", " ") // it can have the subject of any token
 	switch s, u := who.Session, who.FederatedUser(); {
 	case s != nil && s.Origin != nil:
 		c.Origin, c.OriginID = string(s.Origin.ARN), string(s.Origin.ID)
@@ -82,4 +83,15 @@ func (c *caller) describeRejected() protocol.Provenance {
 	}
 	credential.Account, credential.Principal, credential.AccessKey = string(ownerOf(who).Account), string(principal), string(c.id)
 	return credential.Pack()
+}
+
+// describeEnded describes a request with the genuine token of a revoked or expired session, for the access log of the bucket's owner.
+// The token has only the session's access key.
+func (i *inquiry) describeEnded(id iam.AccessKeyID) {
+	d := i.decision
+	d.Provenance = (&protocol.Credential{AccessKey: string(id)}).Pack()
+	d.Bucket, d.Key = i.findTarget()
+	if d.Bucket != "" && i.request != nil && i.request.SourceRewritten {
+		d.BucketAccount = i.ownerOf(d.Bucket)
+	}
 }

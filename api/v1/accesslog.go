@@ -86,6 +86,8 @@ type AccessEvent struct {
 	Auth        string       `json:"auth,omitempty"`     // how the request was signed; empty if it was not
 	Size        int64        `json:"size,omitempty"`     // of the object or part that was uploaded or read; zero if it is unknown
 	Deletion    string       `json:"deletion,omitempty"` // the effect of a successful deletion of an object; empty if it is unknown
+
+	SourceIdentity string `json:"source_identity,omitempty"` // aws:SourceIdentity of the caller
 }
 
 // The ways in which a request is signed.

@@ -83,6 +83,7 @@ func appendEvent(b []byte, at time.Time, e *v1.AccessEvent) []byte {
 		b = strconv.AppendInt(append(b, `,"size":`...), e.Size, 10)
 	}
 	b = appendOptional(b, `,"deletion":"`, e.Deletion)
+	b = appendOptional(b, `,"source_identity":"`, e.SourceIdentity)
 	return append(b, "}\n"...)
 }
 

@@ -163,13 +163,15 @@ func (r *Request) describe() v1.AccessEvent {
 	return e
 }
 
-// describeCredential sets who signed the request, and how. A rejected credential belongs to the log of its own account.
+// describeCredential sets who signed the request, and how. A rejected credential belongs to the log of its own account,
+// if that is known.
 func (r *Request) describeCredential(e *v1.AccessEvent) {
 	c := r.Decision.Provenance.Unpack()
 	if e.AccessKey == "" && c.AccessKey != "" {
-		e.Owner, e.Principal, e.AccessKey = iam.AccountID(c.Account), iam.ARN(c.Principal), iam.AccessKeyID(c.AccessKey)
+		e.Owner, e.Principal, e.AccessKey = cmp.Or(iam.AccountID(c.Account), e.Owner), iam.ARN(c.Principal), iam.AccessKeyID(c.AccessKey)
 	}
 	e.PrincipalID = iam.UniqueID(c.PrincipalID)
+	e.SourceIdentity = clip(c.SourceIdentity, maxKey)
 	e.Origin, e.OriginID, e.Issuers = iam.ARN(c.Origin), iam.UniqueID(c.OriginID), c.Issuers
 	if r.Decision.Account != "" {
 		hideOrigin(e, r.Decision.Account)
@@ -190,7 +192,7 @@ func (r *Request) describeCredential(e *v1.AccessEvent) {
 // hideOrigin removes where a credential comes from, unless the log belongs to the account of the caller or of its origin.
 func hideOrigin(e *v1.AccessEvent, caller iam.AccountID) {
 	if e.Owner != caller && e.Owner != e.Origin.Account() {
-		e.Origin, e.OriginID, e.Issuers = "", "", ""
+		e.Origin, e.OriginID, e.Issuers, e.SourceIdentity = "", "", "", ""
 	}
 }
 

@@ -13,8 +13,10 @@ type Credential struct {
 	// Issuers are the access keys and sessions through which the credential was issued, the oldest first and separated by spaces.
 	Issuers string
 	// In a result, Account, Principal and AccessKey are set only for a credential that exists and was rejected, for example because it
-	// is disabled. The request has only claimed that access key.
+	// is disabled. The request has only claimed that access key. Of a session that has ended, only AccessKey may be known.
 	Account, Principal, AccessKey string
+	// SourceIdentity is the value of aws:SourceIdentity.
+	SourceIdentity string
 }
 
 // UnknownIssuers begins [Credential.Issuers] if the list is incomplete.
@@ -22,7 +24,7 @@ const UnknownIssuers = "..."
 
 // Pack returns the packed form. No field may contain a line break.
 func (c *Credential) Pack() Provenance {
-	fields := []string{c.PrincipalID, c.Origin, c.OriginID, c.Issuers, c.Account, c.Principal, c.AccessKey}
+	fields := []string{c.PrincipalID, c.Origin, c.OriginID, c.Issuers, c.Account, c.Principal, c.AccessKey, c.SourceIdentity}
 	for len(fields) > 0 && fields[len(fields)-1] == "" {
 		fields = fields[:len(fields)-1]
 	}
@@ -32,7 +34,7 @@ func (c *Credential) Pack() Provenance {
 // Unpack returns the fields, without allocating. It ignores fields that a later release has appended.
 func (p Provenance) Unpack() (c Credential) {
 	rest := string(p)
-	for _, field := range [...]*string{&c.PrincipalID, &c.Origin, &c.OriginID, &c.Issuers, &c.Account, &c.Principal, &c.AccessKey} {
+	for _, field := range [...]*string{&c.PrincipalID, &c.Origin, &c.OriginID, &c.Issuers, &c.Account, &c.Principal, &c.AccessKey, &c.SourceIdentity} {
 		end := strings.IndexByte(rest, '\n')
 		if end < 0 {
 			*field = rest
