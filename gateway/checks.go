@@ -25,12 +25,15 @@ var checks = []func(*exchange) error{
 	(*exchange).checkCopyQuota,
 }
 
-// runChecks returns the error of the first check that fails.
-func (x *exchange) runChecks() error {
+// runChecks returns the error of the first check that fails. A change that fails a check is logged too, so it also needs room in the log.
+func (x *exchange) runChecks() (err error) {
 	for _, check := range checks {
-		if err := check(x); err != nil {
-			return err
+		if err = check(x); err != nil {
+			break
 		}
 	}
-	return nil
+	if throttled := x.checkLogBudget(); throttled != nil {
+		return throttled
+	}
+	return err
 }

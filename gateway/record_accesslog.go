@@ -45,7 +45,7 @@ func (x *exchange) recordEvents() {
 	finished := accesslog.Request{
 		In: x.in, Out: x.out, Question: &x.authzRequest, Decision: &x.decision, IsForm: x.form != nil, IsLink: x.isLink, FormSize: x.formSize, Response: x.backendHeader,
 		Began: r.Time, Took: r.Took, ID: r.ID, Status: r.Status, Code: r.Code, Received: r.Received, Sent: r.Sent, Denied: r.Refused, Broken: r.Broken,
-		FileDenial: x.backend.fileSystemDenial(x.backendHeader),
+		FileDenial: x.backend.fileSystemDenial(x.backendHeader), Reservation: x.logReservation,
 	}
 	for _, o := range x.listed {
 		one := accesslog.Object{Key: o.Key}

@@ -16,7 +16,7 @@ import (
 
 func TestEventsOfASession(t *testing.T) {
 	t.Parallel()
-	_, scheduler, own := tenant(t, "scheduling")
+	root, scheduler, own := tenant(t, "scheduling")
 	_, _, other := tenant(t, "visited")
 	for bucket, owner := range map[string]iam.AccountID{"scheduling": own, "visited": other} {
 		if _, err := client.Change(t.Context(), operator(t), v1.AssignBucket, v1.Owner{Account: owner}, v1.BucketName.Is(bucket)); err != nil {
@@ -49,7 +49,7 @@ func TestEventsOfASession(t *testing.T) {
 	}
 	check("scheduling", v1.EventDelete, own, true, "ann")
 	check("visited", v1.EventDenied, other, true, "")
-	if _, err := as(t, scheduler).JSON(t.Context(), "DELETE", "/v1/sessions/"+string(job.AccessKeyID), nil, nil); err != nil {
+	if _, err := as(t, root).JSON(t.Context(), "DELETE", "/v1/sessions/"+string(job.AccessKeyID), nil, nil); err != nil {
 		t.Fatal(err)
 	}
 	check("scheduling", v1.EventDenied, own, false, "")

@@ -153,6 +153,7 @@ func decisionOf(a *protocol.Answer) sidecar.Decision {
 	d.BucketCutoff, d.SourceCutoff = iam.Time(a.Object.Cutoff), iam.Time(a.Object.SourceCutoff)
 	d.Placement = sidecar.Placement{IsNamed: a.Object.HasBackends, Backend: a.Object.Backend, Frozen: a.Object.Frozen}
 	d.IsPublic, d.IsReadable = a.Object.IsPublic, a.Object.IsReadable
+	d.StorageQuota = a.Object.StorageQuota
 	d.KeyExpires, d.Parent, d.Provenance = iam.Time(a.Object.KeyExpires), iam.ARN(a.Object.Parent), a.Object.Provenance
 	return d
 }

@@ -69,6 +69,9 @@ type Decision struct {
 	// callers are allowed to read the object, or to list the bucket. IsReadable reports that the caller of PutObjectAcl is allowed
 	// to read the object, and so to learn whether it exists.
 	IsPublic, IsReadable bool
+	// StorageQuota is set only for a change that has SourceRewritten and ScreensACLs. It is the quota in bytes of the bucket's owner, or
+	// of the caller's account for a new bucket. Zero is none.
+	StorageQuota uint64
 	// Limited says that the request, and its bodies, count against limits: see Request.TakesTurns.
 	Limited bool
 	unknown []string // the condition keys that the decision came to and that nobody here knows

@@ -18,7 +18,7 @@ import (
 type limits struct {
 	total   int // bytes of all batches
 	batch   int // bytes of lines at which a batch is stored without waiting for the flush interval
-	denials int // per account and flush interval
+	denials int // per account and flush interval; their bytes are limited to as many of [typicalLine]
 }
 
 var defaultLimits = limits{total: 64 << 20, batch: 4 << 20, denials: 10_000}
@@ -53,6 +53,8 @@ type batch struct {
 type accountUse struct {
 	id              iam.AccountID // a copy: the ID in a decision can be part of a large response
 	memory, denials int
+	denialBytes     int
+	budget          budget
 }
 
 // lossKey identifies the dropped events that share a gap.
@@ -92,10 +94,12 @@ func (b *buffer) add(account iam.AccountID, kind string, at time.Time, line []by
 	use := b.useLocked(account)
 	account = use.id
 	if kind == v1.EventDenied {
-		if use.denials++; use.denials > b.limits.denials {
+		if use.denials >= b.limits.denials || use.denialBytes/typicalLine >= b.limits.denials {
 			b.dropLocked(lossKey{account, kind, v1.GapDenialLimit}, at)
 			return false
 		}
+		use.denials++
+		use.denialBytes += len(line)
 	}
 	p := partitionOf(account, kind, at)
 	current := b.open[p]
@@ -104,6 +108,9 @@ func (b *buffer) add(account iam.AccountID, kind string, at time.Time, line []by
 		b.dropLocked(lossKey{account, kind, v1.GapDropped}, at)
 		b.dropped.Add(1)
 		return false
+	}
+	if isChange(kind) {
+		use.budget.uncompressed += len(line)
 	}
 	if current = b.appendLocked(current, p, size, at, line); current.length < b.limits.batch {
 		return false
@@ -223,8 +230,8 @@ func (b *buffer) sealAll() (dropped int64) {
 	clear(b.losses)
 	clear(b.open)
 	for account, use := range b.accounts {
-		use.denials = 0
-		if use.memory == 0 {
+		use.denials, use.denialBytes = 0, 0
+		if use.memory == 0 && use.budget.quota == 0 {
 			delete(b.accounts, account)
 		}
 	}
@@ -265,6 +272,9 @@ func (b *buffer) replace(of *batch, compressed []byte) {
 	defer b.mu.Unlock()
 	of.chunks, of.compressed = [][]byte{compressed}, true
 	b.chargeLocked(of, batchOverhead+cap(compressed)-of.memory)
+	if isChange(of.kind) && !of.isRestored {
+		b.useLocked(of.account).budget.charge(of.length, len(compressed), b.limits.slack())
+	}
 }
 
 // release frees a batch that is stored.

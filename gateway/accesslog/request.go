@@ -39,6 +39,8 @@ type Request struct {
 	Denied         bool // by the decision, or afterwards by a limit or quota
 	Broken         bool
 	FileDenial     string // why a shared file system denied the request, or some objects of a DeleteObjects request
+
+	Reservation Reservation // the result of [Log.Reserve]
 }
 
 // Object is one object of a DeleteObjects request.
@@ -60,6 +62,7 @@ var lineBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // Record adds the events of a request to the access log and the request log.
 func (l *Log) Record(r *Request) {
+	defer l.buffer.endReservation(r.Reservation)
 	if !l.isInterested(r) {
 		return
 	}
@@ -121,7 +124,7 @@ func (r *Request) describe() v1.AccessEvent {
 	e := v1.AccessEvent{
 		Type: v1.EventWrite, Principal: d.Principal, AccessKey: d.AccessKey, Remote: r.In.RemoteAddr, Method: clip(r.In.Method, maxWord), Action: d.Action,
 		Bucket: clip(d.Bucket, maxWord), Key: clip(d.Key, maxKey), Status: r.Status, ID: r.ID, Received: r.Received, Sent: r.Sent, Took: int64(r.Took),
-		Owner: cmp.Or(d.BucketAccount, d.Account), Parent: d.Parent, Session: d.Session, CopySource: clip(d.CopySource, maxSource),
+		Parent: d.Parent, Session: d.Session, CopySource: clip(d.CopySource, maxSource),
 		UserAgent: clip(first(r.In.Header["User-Agent"]), maxUserAgent), Code: r.Code, Broken: r.Broken,
 	}
 	if d.CopySource != "" && strings.HasPrefix(d.Action, "s3:Get") { // the decision names the read of the source
@@ -132,9 +135,7 @@ func (r *Request) describe() v1.AccessEvent {
 	}
 	operation := r.identify()
 	e.Operation = operation.Name()
-	if d.Bucket == "" || operation == s3.OpCreateBucket {
-		e.Owner = d.Account
-	}
+	e.Owner = findOwner(d, operation)
 	r.describeCredential(&e)
 	switch {
 	case r.isDenied():
@@ -161,6 +162,14 @@ func (r *Request) describe() v1.AccessEvent {
 		e.Deletion = classifyDeletion(&e, true)
 	}
 	return e
+}
+
+// findOwner returns the account whose log has the events of a request.
+func findOwner(d *sidecar.Decision, operation s3.Operation) iam.AccountID {
+	if d.Bucket == "" || d.BucketAccount == "" || operation == s3.OpCreateBucket {
+		return d.Account
+	}
+	return d.BucketAccount
 }
 
 // describeCredential sets who signed the request, and how. A rejected credential belongs to the log of its own account,
@@ -299,7 +308,7 @@ func (r *Request) describeDeletions(whole v1.AccessEvent) []v1.AccessEvent {
 			e.Version = clip(requested.Objects[i].Version, maxVersion)
 		}
 		e.Type, e.Key, e.Action = v1.EventDelete, clip(o.Key, maxKey), versionedAction("s3:DeleteObject", e.Version)
-		if o.Denial != "" || r.Code == iam.AccessDenied {
+		if o.Denial != "" || r.Denied || r.Code == iam.AccessDenied {
 			e.Type, e.Code = v1.EventDenied, cmp.Or(o.Denial, r.Code)
 			continue
 		}

@@ -47,6 +47,13 @@ var (
 		Summary: "Events are lost when its buffer is full.",
 		Remedy:  "Fix the error at the S3 server, so that the gateway can write to the bucket.",
 	})
+	AccessLogBudgetUsed = declare(Condition{
+		Code: "access_log_budget_used", Component: Gateway, Severity: Warning,
+		Title:   "An account has used up its budget in the access log",
+		Summary: "The gateway throttles the account's uploads and deletions.",
+		Remedy:  "Raise the account's storage quota, or stop the client that sends the requests.",
+		Command: "doorward account limit --help",
+	})
 	BucketNotMeasured = declare(Condition{
 		Code: "bucket_not_measured", Component: Gateway, Severity: Warning,
 		Title:   "A bucket cannot be measured",

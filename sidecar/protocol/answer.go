@@ -90,6 +90,9 @@ type Object struct {
 	// IsPublic and IsReadable are set only for a check that has ScreensACLs and sets an ACL. IsPublic reports that anonymous callers
 	// are allowed to read the object, or to list the bucket. IsReadable reports that the caller of PutObjectAcl is allowed to read the object.
 	IsPublic, IsReadable bool
+	// StorageQuota is set only for a change whose check has ScreensACLs. It is the quota in bytes of the bucket's owner, or of the
+	// caller's account for a new bucket.
+	StorageQuota uint64
 }
 
 // The flags that follow an object's backend.
@@ -137,7 +140,7 @@ func (a *Answer) Append(b []byte, brief bool) ([]byte, error) {
 			w.text(o.Bucket)
 			w.text(o.Key)
 			w.text(o.CopySource)
-			hasFlags := o.HasBackends || o.IsPublic || o.IsReadable
+			hasFlags := o.HasBackends || o.IsPublic || o.IsReadable || o.StorageQuota != 0
 			cutoffs := o.Provenance != "" || o.Cutoff != 0 || o.SourceCutoff != 0 || hasFlags
 			later := o.KeyExpires != 0 || o.Parent != "" || cutoffs
 			if o.Account != "" || o.Witness != "" || later {
@@ -163,6 +166,9 @@ func (a *Answer) Append(b []byte, brief bool) ([]byte, error) {
 			if hasFlags {
 				w.text(o.Backend)
 				w.u8(bit(o.Frozen, isFrozen) | bit(!o.HasBackends, isUnnamed) | bit(o.IsPublic, isPublic) | bit(o.IsReadable, isReadable))
+			}
+			if o.StorageQuota != 0 {
+				w.u64(o.StorageQuota)
 			}
 		}
 	}
@@ -211,6 +217,9 @@ func (a *Answer) read(r reader) error {
 			flags := r.u8()
 			a.Object.HasBackends, a.Object.Frozen = flags&isUnnamed == 0, flags&isFrozen != 0
 			a.Object.IsPublic, a.Object.IsReadable = flags&isPublic != 0, flags&isReadable != 0
+		}
+		if r.rest != "" {
+			a.Object.StorageQuota = r.u64()
 		}
 	}
 	return r.err("answer")

@@ -4,6 +4,7 @@ package healthtest
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"net/http"
 	"net/url"
@@ -11,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/doorward/doorward/api/portable"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway"
@@ -81,14 +83,25 @@ var gatewayRows = []row{{
 }, {
 	name: "the bucket of the access log is read-only",
 	cause: func(s *site) func() {
-		account := iam.AccountID(v1.AccessLogAccounts + strings.Repeat("1", 12-len(v1.AccessLogAccounts)))
-		s.administer("POST /v1/accounts", v1.AccountChange{ID: account, Name: new("access-log")}, nil)
-		s.administer("PUT /v1/buckets/"+v1.AccessLogBucket, v1.Owner{Account: account}, nil)
+		s.enableAccessLog()
 		return s.servers[0].reject(403, "AccessDenied", func(r *http.Request) bool {
 			return r.Method == "PUT" && strings.HasPrefix(r.URL.Path, "/"+v1.AccessLogBucket)
 		})
 	},
 	want: conditions{health.AccessLogUnwritable},
+}, {
+	name: "an account with a small quota deletes many long keys",
+	cause: func(s *site) func() {
+		s.enableAccessLog()
+		var made v1.NewAccount
+		s.administer("POST /v1/accounts", v1.AccountChange{Name: new("tenant")}, &made)
+		s.administer("PUT /v1/buckets/data", v1.Owner{Account: made.ID}, nil)
+		s.ann = sigv4.Credentials{AccessKeyID: made.Key, Secret: made.Secret}
+		s.limitStorage(1 << 20)
+		return func() { s.limitStorage(1 << 30) }
+	},
+	harm: (*site).deleteRandomKeys,
+	want: conditions{health.AccessLogBudgetUsed},
 }, {
 	name: "the gateway is not allowed to list a bucket",
 	cause: func(s *site) func() {
@@ -198,4 +211,28 @@ func (k *keySource) Get(context.Context, bool) (sigv4.Credentials, time.Time, er
 		return sigv4.Credentials{}, time.Time{}, errors.New("the vault is sealed")
 	}
 	return k.key, time.Time{}, nil
+}
+
+func (s *site) enableAccessLog() {
+	account := iam.AccountID(v1.AccessLogAccounts + strings.Repeat("1", 12-len(v1.AccessLogAccounts)))
+	s.administer("POST /v1/accounts", v1.AccountChange{ID: account, Name: new("access-log")}, nil)
+	s.administer("PUT /v1/buckets/"+v1.AccessLogBucket, v1.Owner{Account: account}, nil)
+}
+
+func (s *site) limitStorage(bytes uint64) {
+	s.administer("PATCH /v1/accounts/tenant", v1.AccountChange{Limits: &portable.Limits{Storage: bytes}}, nil)
+}
+
+// deleteRandomKeys adds about 600 kB to the compressed access log.
+func (s *site) deleteRandomKeys() error {
+	var list strings.Builder
+	for range 1000 {
+		list.WriteString("<Object><Key>")
+		for range 35 {
+			list.WriteString(rand.Text())
+		}
+		list.WriteString("</Key></Object>")
+	}
+	_, err := s.send(request{method: "POST", url: s.gateways[0].url() + "/data?delete", body: "<Delete>" + list.String() + "</Delete>", key: s.ann, service: sigv4.S3})
+	return err
 }
