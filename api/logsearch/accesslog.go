@@ -1,6 +1,7 @@
 package logsearch
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -48,7 +49,26 @@ func AuthorizeLogSearch(c *call.Call) (*v1.AccessLogPage, error) {
 			return nil, iam.Errorf(iam.ValidationError, "The period is empty: since (%s) must be before until (%s).", q.Since, q.Until)
 		}
 	}
+	if c.Form[v1.AfterCursor.Name] != "" {
+		return authorizeFollowing(c, q)
+	}
 	return &v1.AccessLogPage{Query: q, Notes: listLogNotes(c, &q)}, nil
+}
+
+// authorizeFollowing adds the cursor to a query. The polls of a follower are audited as one call.
+func authorizeFollowing(c *call.Call, q v1.AccessLogQuery) (*v1.AccessLogPage, error) {
+	if q.Marker+q.Until+c.Form[v1.SinceTime.Name] != "" {
+		return nil, iam.Errorf(iam.ValidationError, "The parameter after excludes since, until and marker.")
+	}
+	filter := q
+	filter.Since = ""
+	c.Follow(fmt.Sprintf("%#v", filter), 0)
+	q.After = c.Form[v1.AfterCursor.Name]
+	page := &v1.AccessLogPage{Query: q, Notes: []string{}}
+	if q.After == v1.FollowFromNow {
+		page.Notes = listLogNotes(c, &q)
+	}
+	return page, nil
 }
 
 // resolveLogUser sets the name, the ID and the ARN under which a user appears in events. The user may have been deleted.

@@ -10,7 +10,7 @@ import (
 // SearchAccessLog is sent to a gateway. The gateway has the store authorize the call, and then runs the query that the store returns.
 var SearchAccessLog = Call[None, AccessLogPage]{route("GET /v1/access-log", "doorward:SearchAccessLog",
 	"search the [access log](access-log.md#api) of the caller's account, newest first, paginated. Send this call to a gateway: a node only authorizes it and returns the `query`",
-	Marker, MaxItems, OfBucket, OfKey, Prefix, OfUser, OfRole, OfAccessKey, SignedOnly, EventTypes, SinceTime, UntilTime)}
+	Marker, MaxItems, OfBucket, OfKey, Prefix, OfUser, OfRole, OfAccessKey, SignedOnly, EventTypes, SinceTime, UntilTime, AfterCursor)}
 
 // Parameters of [SearchAccessLog].
 var (
@@ -20,7 +20,11 @@ var (
 	EventTypes  = Text{Name: "type", Audited: true}        // comma-separated
 	SinceTime   = Text{Name: "since", Audited: true}       // RFC 3339
 	UntilTime   = Text{Name: "until", Audited: true}
+	AfterCursor = Text{Name: "after"} // [FollowFromNow] or an [AccessLogPage.Cursor]
 )
+
+// FollowFromNow is the value of [AfterCursor] with which a client begins to follow the log.
+const FollowFromNow = "now"
 
 // The types of access log events.
 const (
@@ -119,6 +123,7 @@ const (
 	GapUnrecorded   = "unrecorded"       // older gateways did not record which reads they logged and which days they deleted
 	GapUnattributed = "unattributed"     // events lack the fields that link them to a renamed user or to the issuer of their credential
 	GapNamesake     = "namesake"         // events of another user with the same name are omitted
+	GapUnnumbered   = "unnumbered"       // a follower does not get the events of an older gateway
 )
 
 // AccessLogGap is a period in which events are or may be missing.
@@ -152,6 +157,8 @@ type AccessLogQuery struct {
 	UserID      iam.UniqueID `json:"user_id,omitempty"`
 	UserCreated string       `json:"user_created,omitempty"`
 	SignedOnly  bool         `json:"signed_only,omitempty"`
+
+	After string `json:"after,omitempty"` // if set, it replaces Since, Until and Marker
 }
 
 // AccessLogPage is one page of a search. A page with a marker can be short or empty.
@@ -166,5 +173,8 @@ type AccessLogPage struct {
 	Reads  bool   `json:"reads_logged,omitempty"`
 	// Notes are sentences about requests that the search cannot find in any period. Only the first page has them.
 	Notes []string `json:"notes"`
+	// Cursor continues a query that has After. HasMore is set if the next call need not wait for new events.
+	Cursor  string `json:"cursor,omitempty"`
+	HasMore bool   `json:"has_more,omitempty"`
 	Page
 }

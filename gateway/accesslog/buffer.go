@@ -72,8 +72,10 @@ type loss struct {
 type buffer struct {
 	limits  limits
 	gateway string
+	writer  string // begins the IDs of batches
 
 	mu       sync.Mutex
+	last     int64 // the number of the newest batch
 	open     map[partition]*batch
 	sealed   []*batch
 	memory   int
@@ -83,8 +85,8 @@ type buffer struct {
 	dropped atomic.Uint64 // events for which there was no room
 }
 
-func newBuffer(l limits, gateway string) *buffer {
-	return &buffer{limits: l, gateway: gateway, open: map[partition]*batch{}, accounts: map[iam.AccountID]*accountUse{}, losses: map[lossKey]*loss{}}
+func newBuffer(l limits, gateway, writer string) *buffer {
+	return &buffer{limits: l, gateway: gateway, writer: writer, open: map[partition]*batch{}, accounts: map[iam.AccountID]*accountUse{}, losses: map[lossKey]*loss{}}
 }
 
 // add copies the line of an event, or counts the event as lost. It reports whether a batch has become ready to store.
@@ -153,7 +155,8 @@ func (b *batch) nextChunk(length int) int {
 func (b *buffer) appendLocked(current *batch, p partition, size int, at time.Time, line []byte) *batch {
 	at = at.Round(0) // lines have wall-clock times, so the bounds must not be compared by the monotonic clock
 	if current == nil {
-		current = &batch{partition: p, id: newID(), oldest: at, newest: at}
+		b.last++
+		current = &batch{partition: p, id: formatBatchID(b.writer, b.last), oldest: at, newest: at}
 		b.open[p] = current
 		b.chargeLocked(current, batchOverhead)
 	}
@@ -212,8 +215,8 @@ func (b *buffer) describeLoss(key lossKey, l *loss) v1.AccessLogGap {
 }
 
 // sealAll makes all events and losses ready to store, and starts a new interval for the limit of denials. It returns the number of events
-// that were dropped for lack of memory.
-func (b *buffer) sealAll() (dropped int64) {
+// that were dropped for lack of memory, and the number of the newest batch.
+func (b *buffer) sealAll() (dropped, last int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for key, l := range b.losses {
@@ -235,7 +238,7 @@ func (b *buffer) sealAll() (dropped int64) {
 			delete(b.accounts, account)
 		}
 	}
-	return dropped
+	return dropped, b.last
 }
 
 // pending returns the batches that are ready to store. Only the writer changes them.
@@ -249,6 +252,7 @@ func (b *buffer) pending() []*batch {
 func (b *buffer) restore(restored *batch) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.last++ // so that the status changes, and followers look for the batch
 	b.chargeLocked(restored, batchOverhead+restored.length)
 	b.sealed = append(b.sealed, restored)
 }

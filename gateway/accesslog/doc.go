@@ -2,7 +2,8 @@
 //
 // [Log.Record] turns a request into events (request.go) and appends them to a bounded buffer (buffer.go); it never waits for the
 // bucket. [Log.Run] stores the buffer as immutable objects of gzipped JSON lines (layout.go). There is no index: a search reads the
-// objects of one account and period, newest first (search.go).
+// objects of one account and period, newest first (search.go). A follower reads the batches that its cursor does not cover (follow.go).
+// An account with a storage quota has a budget for its changes (budget.go).
 //
 // No event is lost silently. Dropped events are counted, and the counts are stored like events. Each process also maintains a status
 // object with the time up to which it has stored everything, and moves it when it stops cleanly. A search reports every remaining

@@ -76,6 +76,8 @@ type Log struct {
 	onSince atomic.Pointer[time.Time] // when this process began to log
 	expired atomic.Pointer[string]    // the date before which it has deleted events, until the bucket records that
 
+	storedBelow atomic.Int64 // all batches with lower numbers are stored
+
 	writing    chan struct{} // a lock for the fields below, and for all writes but expiration
 	wasOn      bool
 	storedTo   time.Time // all events of requests that ended before are stored
@@ -91,11 +93,13 @@ func New(config Config, objects Objects, logger *slog.Logger) *Log {
 	if config.Now == nil {
 		config.Now = time.Now
 	}
+	instance := newID()
 	l := &Log{
-		config: config, objects: objects, logger: logger, buffer: newBuffer(defaultLimits, config.Gateway), instance: newID(), started: config.Now(),
+		config: config, objects: objects, logger: logger, buffer: newBuffer(defaultLimits, config.Gateway, writerOf(instance)), instance: instance, started: config.Now(),
 		wake: make(chan struct{}, 1), writing: make(chan struct{}, 1), searches: searchSlots{all: make(chan struct{}, maxSearches)},
 	}
 	l.storedTo = l.started
+	l.storedBelow.Store(1)
 	l.onSince.Store(&l.started)
 	l.off.Store(config.Bucket == "")
 	return l
@@ -249,13 +253,15 @@ func (l *Log) storeAll(ctx context.Context) error {
 		return err
 	}
 	now := l.config.Now()
-	if dropped := l.buffer.sealAll(); dropped > 0 {
+	dropped, last := l.buffer.sealAll()
+	if dropped > 0 {
 		l.logger.Warn("access log events were dropped", "events", dropped)
 	}
 	if err := l.storeSealed(ctx); err != nil {
 		return err
 	}
 	l.storedTo = now
+	l.storedBelow.Store(last + 1)
 	return l.recordExpiration(ctx)
 }
 

@@ -23,6 +23,8 @@ type status struct {
 	Reads   []string  `json:"reads,omitempty"`
 	// RecordsRetention is false for older releases, whose retention is unknown.
 	RecordsRetention bool `json:"records_retention,omitempty"`
+	// StoredBelow is the number below which all batches of the process are stored. It is zero for older releases, which number none.
+	StoredBelow int64 `json:"stored_below,omitempty"`
 }
 
 // began is the content of [beganKey].
@@ -46,6 +48,7 @@ func (l *Log) describeSelf() status {
 func (l *Log) putStatus(ctx context.Context, prefix string) error {
 	s := l.describeSelf()
 	s.StoredTo, s.Due = l.storedTo.UTC(), l.config.Now().Add(l.config.Flush+flushGrace).UTC()
+	s.StoredBelow = l.storedBelow.Load()
 	return l.putJSON(ctx, prefix+l.instance+".json", s)
 }
 
