@@ -129,3 +129,12 @@ func TestTheLimitOfDenialsCountsBytes(t *testing.T) {
 		t.Errorf("%d events, and the gaps %+v", len(events), gaps)
 	}
 }
+
+func TestALogThatIsOffThrottlesNothing(t *testing.T) {
+	f := newFlooder()
+	f.owner = physics
+	f.log = f.start("b", defaultLimits)
+	if r, ok := f.begin(physics, v1.EventWrite, 1); !ok || r.Reservation != (Reservation{}) {
+		t.Errorf("%+v, %v", r.Reservation, ok)
+	}
+}

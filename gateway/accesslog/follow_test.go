@@ -287,3 +287,39 @@ func TestDamagedCursors(t *testing.T) {
 		checkCursor(t, string(text))
 	}
 }
+
+func TestPagesOfAFollowerAreBounded(t *testing.T) {
+	t.Parallel()
+	w := newWorld()
+	a := w.start("a", defaultLimits)
+	w.write(a, "before")
+	mustFlush(t, a)
+	bucket := &counted{world: w}
+	a.objects = bucket
+	f := startFollower(t, a, 2)
+	if bucket.reads.Load() > 0 {
+		t.Error("the start reads old objects")
+	}
+	for _, key := range []string{"a", "b", "c"} {
+		w.write(a, key)
+	}
+	if !f.poll(a) || len(f.keys) != 2 {
+		t.Errorf("a page of two events has %q", f.keys)
+	}
+	mustFlush(t, a)
+	w.write(a, "d")
+	mustFlush(t, a)
+	w.readTime = 2 * pageTime
+	if !f.poll(a) || len(f.keys) != 3 {
+		t.Errorf("after a page whose time is up, the keys are %q", f.keys)
+	}
+	f.want(a, "all pages", "a b c d")
+
+	a.buffer.add(physics, v1.EventWrite, w.pass(0), []byte("{}\n"))
+	mustFlush(t, a)
+	f.want(a, "a corrupt line", v1.GapUnreadable)
+	w.fault = rejectPuts
+	if _, err := w.start("b", defaultLimits).Search(t.Context(), f.query); err == nil {
+		t.Error("a gateway that others do not know extends the cursor")
+	}
+}
