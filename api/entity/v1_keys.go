@@ -95,7 +95,7 @@ func matchesKeyFilters(c *call.Call, k *iam.AccessKey) bool {
 		return active && c.Now-max(k.Created, k.LastUsed) > oldKey
 	case "expiring":
 		ends := cmp.Or(signInExpiryOf(c, k), authz.KeyExpires(k, c.View.Settings()))
-		return active && ends != 0 && ends-c.Now < expiringSoon && !isReplaced(c, k, ends)
+		return active && ends > c.Now && ends-c.Now < expiringSoon && !isReplaced(c, k, ends)
 	case "inactive":
 		return !active
 	}

@@ -157,6 +157,9 @@ func linkOwner(c *call.Call) (*iam.User, error) {
 		return u, nil
 	case entity.Self(c) != nil:
 		return entity.Self(c), nil
+	case c.Caller.ServiceAccount != nil:
+		return nil, iam.Errorf(iam.AccessDenied, "A service account cannot create or manage links, because a link has the permissions of its user. "+
+			"Use the credentials of the user %s, or presign a URL with the service account's key.", c.Caller.ServiceAccount.Parent)
 	}
 	return nil, iam.Errorf(iam.AccessDenied, "A link belongs to a user, and %s is not a user. Sign in as a user, or with SSO in the console or `doorward login`.", c.Caller.ARN)
 }
