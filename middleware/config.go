@@ -36,7 +36,7 @@ type Config struct {
 	//   - exact-keys: a//b, x/../b, /b and b/ are different keys from a/b and b
 	Supports []string
 	// Public, if set, has the routes that need no authorization, such as GET /healthz. A request that matches one of its patterns
-	// bypasses the gateway and the S3 handler.
+	// bypasses the gateway and the S3 handler. [Serve] rejects a pattern that matches an arbitrary key, such as / or /{bucket}/.
 	Public *http.ServeMux
 }
 

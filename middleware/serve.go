@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/url"
+	"strings"
 
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/gateway/compat"
@@ -51,6 +53,9 @@ func newHandler(next http.Handler, config Config) (*handler, error) {
 	if _, isWrapped := next.(*handler); isWrapped || next == nil {
 		return nil, errors.New("middleware: the server's Handler must be your S3 router, and each call of Serve needs its own server")
 	}
+	if err := checkPublic(config.Public); err != nil {
+		return nil, err
+	}
 	c, err := config.forGateway(next)
 	if err != nil {
 		return nil, err
@@ -65,6 +70,23 @@ func newHandler(next http.Handler, config Config) (*handler, error) {
 		return nil, fmt.Errorf("middleware: Supports: %w; or %s, %s or %s", err, compat.ConditionalWrites, compat.ExactKeys, compat.FolderObjects)
 	}
 	return &handler{public: config.Public, gateway: g, run: func(ctx context.Context) error { return d.run(ctx, g, status) }}, nil
+}
+
+// checkPublic rejects routes that match an arbitrary key, because no request for an object would be authorized.
+func checkPublic(public *http.ServeMux) error {
+	if public == nil {
+		return nil
+	}
+	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPut, http.MethodPost, http.MethodDelete} {
+		for depth := range 4 {
+			path := strings.Repeat("/any-bucket-or-key", depth+1)
+			if _, pattern := public.Handler(&http.Request{Method: method, URL: &url.URL{Path: path}}); pattern != "" {
+				return fmt.Errorf("middleware: the pattern %q of Public matches S3 requests for any bucket, which would not be authorized: "+
+					"register only routes such as GET /healthz, and make your S3 router the server's Handler", pattern)
+			}
+		}
+	}
+	return nil
 }
 
 // ServeHTTP implements [http.Handler].

@@ -105,3 +105,24 @@ func TestServeRejectsAServerWithoutItsOwnHandler(t *testing.T) {
 		}
 	}
 }
+
+func TestServeRejectsPublicRoutesThatMatchAnArbitraryKey(t *testing.T) {
+	t.Parallel()
+	for pattern, isRejected := range map[string]bool{
+		"/": true, "GET /": true, "HEAD /": true, "PUT /{bucket}/{key...}": true, "DELETE /{bucket}/{key}": true, "POST /{bucket}/": true, "GET /{key}": true,
+		"GET /healthz": false, "GET /{$}": false, "/static/": false, "OPTIONS /": false, "status.example.org/": false,
+	} {
+		config := Config{Store: "http://127.0.0.1:1", Socket: t.TempDir() + "/none", Public: http.NewServeMux()}
+		config.Public.Handle(pattern, http.NotFoundHandler())
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		err = Serve(ctx, &http.Server{Handler: http.NotFoundHandler()}, listener, config)
+		if (err != nil) != isRejected || isRejected && !strings.Contains(err.Error(), pattern) {
+			t.Errorf("%s: %v", pattern, err)
+		}
+	}
+}
