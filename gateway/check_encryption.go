@@ -39,6 +39,9 @@ func (x *exchange) checkAES256() error {
 		return nil
 	}
 	remedy := "encrypt the server's disks, and set the gateway's aes256_requests: " + string(AES256DisksEncrypted)
+	if s != x.gateway.first { // each server has its own value
+		remedy = fmt.Sprintf("encrypt the server's disks, and set aes256_requests: %s in %s.yaml of the gateway's more_backends", AES256DisksEncrypted, s.config.Name)
+	}
 	if x.server.Product == compat.Middleware {
 		remedy = x.server.Product.DescribeRemedy(compat.SSES3.Group()) + " if the objects are encrypted"
 	}

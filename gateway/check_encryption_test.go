@@ -5,9 +5,11 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/sidecar"
 )
 
 func TestAES256AtABackendThatIgnoresIt(t *testing.T) {
@@ -49,5 +51,21 @@ func TestAES256AtABackendThatIgnoresIt(t *testing.T) {
 		if status, text := send(t, request(t, as, "PUT", front.URL, "/bucket/k", sigv4.UnsignedPayload, nil, encryptionHeader, "aws:kms")); (status == 200) != (row.server == "MinIO") {
 			t.Errorf("%s: the mode changes requests for KMS: %d %s", row.name, status, text)
 		}
+	}
+}
+
+func TestTheRemedyForAES256NamesTheFileOfAFurtherServer(t *testing.T) {
+	t.Parallel()
+	as := user(t, "encrypts-elsewhere", everything)
+	var placement atomic.Pointer[sidecar.Placement]
+	placement.Store(&sidecar.Placement{IsNamed: true, Backend: "shared"})
+	front := front(t, named("VERSITYGW"), func(c *Config) {
+		c.Sidecar = placing{c.Sidecar, &placement}
+		c.AES256 = AES256DisksEncrypted
+		c.MoreBackends = []Config{{Name: "shared", Backend: c.Backend, Key: c.Key, Region: c.Region}}
+	})
+	status, text := send(t, request(t, as, "PUT", front, "/bucket/k", sigv4.UnsignedPayload, nil, encryptionHeader, aes256))
+	if status != http.StatusNotImplemented || !strings.Contains(text, "disks_encrypted in shared.yaml") {
+		t.Errorf("%d %s", status, text)
 	}
 }

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -56,7 +57,7 @@ func (p *planner) chooseAddedStorage() error {
 }
 
 // planAddedStorage gives the added server its own key and address, and completes the wanted settings of the gateway.
-func (p *planner) planAddedStorage(wanted map[string]string) {
+func (p *planner) planAddedStorage(wanted map[string]string) error {
 	dropIn := "# Written by doorward setup.\n[Service]\nStandardInput=file:" + p.addedKeyFile() + "\n"
 	if p.Added.Builtin {
 		dropIn += "Environment=ADDRESS=" + p.builtinAddress() + "\n"
@@ -70,12 +71,7 @@ func (p *planner) planAddedStorage(wanted map[string]string) {
 	wanted["new_buckets"] = p.addedName()
 	description := path.Join(wanted["more_backends"], p.addedName()+".yaml")
 	if p.hasTwoServers() {
-		content := fmt.Appendf(nil, "backend: %s\nbackend_key_file: %s\n", p.backendURL(p.Added), p.addedKeyFile())
-		if p.AddedDisksEncrypted {
-			content = fmt.Appendf(content, "%s: %s\n", aes256Setting, gateway.AES256DisksEncrypted)
-		}
-		p.planNewFile(file{path: description, content: content})
-		return
+		return p.planDescription(description)
 	}
 	if p.exists(description) {
 		p.settings = append(p.settings, file{path: description, isRemoved: true})
@@ -83,6 +79,24 @@ func (p *planner) planAddedStorage(wanted map[string]string) {
 	wanted[aes256Setting] = cmp.Or(wanted[aes256Setting], string(gateway.AES256Reject)) // the old value describes other disks
 	wanted["backend_name"] = p.addedName()
 	wanted["backend_key_file"] = p.addedKeyFile()
+	return nil
+}
+
+// planDescription plans the added server's file in more_backends.
+func (p *planner) planDescription(path string) error {
+	wanted := map[string]string{}
+	if p.AddedDisksEncrypted {
+		wanted[aes256Setting] = string(gateway.AES256DisksEncrypted)
+	}
+	initial := fmt.Sprintf("backend: %s\nbackend_key_file: %s\n", p.backendURL(p.Added), p.addedKeyFile())
+	text, err := p.planSettings(settingsFile{path: path, format: config.GatewayFormat, initial: initial}, wanted)
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	if !bytes.Equal(text, p.read(path)) { // as the file's unit, the gateway would make a default count as an edit
+		p.planRestart(gatewayUnit)
+	}
+	return nil
 }
 
 // checkNoTraits rejects the settings that declare how the old S3 server behaves, because they are wrong for the new one.

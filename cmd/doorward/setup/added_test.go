@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -71,5 +72,27 @@ func TestAGatewayThatHasJustJoinedIsAwaited(t *testing.T) {
 		if err != nil || polls != wantPolls || list.Sidecars[1].HasGateway != (reportsAt < reportPolls) {
 			t.Errorf("a report at poll %d: %d polls, %+v, %v", reportsAt, polls, list, err)
 		}
+	}
+}
+
+func TestEncryptedDisksCanBeDeclaredForStorageThatWasAddedEarlier(t *testing.T) {
+	const description = backendsDir + "/builtin.yaml"
+	h := newHost(t)
+	h.finish(t, existing)
+	h.finish(t, adding(builtin))
+	edited := h.get(description) + "# by hand\nmeasure_quotas_only: true\n"
+	h.put(description, edited)
+	encrypted := adding(builtin)
+	encrypted.DisksEncrypted = true
+	checkInterruptions(t, "encrypted disks", h, encrypted)
+	p := h.finish(t, encrypted)
+	if got := h.get(description); got != edited+"aes256_requests: disks_encrypted\n" || len(p.edits) > 0 || !slices.Contains(p.record.Restart, gatewayUnit) {
+		t.Errorf("description %q, edits %q, restarts %q", got, p.edits, p.record.Restart)
+	}
+	h.expect(t, gatewayFile, map[string]string{aes256Setting: "reject"})
+
+	h.put(description, edited+"aes256_requests: reject\n")
+	if h.finish(t, Options{}); !strings.HasSuffix(h.get(description), "reject\n") {
+		t.Errorf("a run without the flag overrides an edit: %q", h.get(description))
 	}
 }

@@ -172,7 +172,9 @@ func (p *planner) planGateway() error {
 		wanted["backend_authorities"] = p.CA
 	}
 	if p.Added != (Storage{}) {
-		p.planAddedStorage(wanted)
+		if err := p.planAddedStorage(wanted); err != nil {
+			return err
+		}
 	}
 	text, err := p.planSettings(settingsFile{path: gatewayFile, unit: gatewayUnit, format: config.GatewayFormat}, wanted)
 	if err == nil {
