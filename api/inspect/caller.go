@@ -3,6 +3,7 @@ package inspect
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
@@ -34,6 +35,7 @@ func GetCaller(c *call.Call) (*v1.Caller, error) {
 	if key := c.Caller.Key; key != nil {
 		isLimitedByAge := authz.KeyExpires(key, c.View.Settings()) != key.Expires
 		answer.SecretExpires = &isLimitedByAge
+		answer.IsShortLived = !isLimitedByAge && key.Expires != 0 && key.Expires < key.Created.Add(7*24*time.Hour)
 	}
 	answer.HomeFolders = listHomeFolders(c)
 	own := authz.NewReader().Read(c.Caller.Policies)

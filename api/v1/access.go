@@ -56,6 +56,8 @@ type Caller struct {
 	// SecretExpires is true if the signing key expires because of key_max_age, so that a new secret extends it. It is nil for a session,
 	// and from nodes before 0.19.
 	SecretExpires *bool `json:"secret_expires,omitempty"`
+	// IsShortLived is true if the signing key has an expiration of its own that is less than a week after its creation.
+	IsShortLived bool `json:"short_lived,omitempty"`
 }
 
 // Accessor is a principal that a policy allows, or would allow, to access a bucket.

@@ -17,7 +17,11 @@ func (a *app) warnOfExpiringKey(c *client.Client, at string) {
 		return
 	}
 	a.warned = true
-	a.say("The access key %s expires at %s. %s", a.signer, at, adviseRenewal(findCaller(a.ctx, c), a.signer.AccessKeyID))
+	warning := fmt.Sprintf("The access key %s expires at %s.", a.signer, at)
+	if caller := findCaller(a.ctx, c); !caller.IsShortLived { // such a key is meant to expire
+		warning += " " + adviseRenewal(caller, a.signer.AccessKeyID)
+	}
+	a.say("%s", warning)
 }
 
 func adviseRenewal(caller *v1.Caller, key string) string {
