@@ -43,6 +43,11 @@ func addReload(a *app, cmd *cobra.Command, role debugsocket.Role, check *bool) {
 	}
 }
 
+// formatReload returns the command that reloads this process.
+func formatReload(role debugsocket.Role) string {
+	return fmt.Sprintf("systemctl reload, or doorward %s --reload %d", role, os.Getpid())
+}
+
 // becomeServiceUser makes a check by root continue as the owner of the service's directory, because root can read every file.
 // The change is permanent. A process that checks its own reload already has the right user.
 func (a *app) becomeServiceUser(dir, settingsFile string) {

@@ -11,6 +11,7 @@ import (
 	"github.com/doorward/doorward/cmd/doorward/config"
 	"github.com/doorward/doorward/cmd/doorward/dev"
 	"github.com/doorward/doorward/internal/debugsocket"
+	"github.com/doorward/doorward/internal/service"
 )
 
 func newStandalone(a *app) *cobra.Command {
@@ -49,6 +50,7 @@ Multipart uploads expire after 7 days without a new part. See docs/container.md.
 			settings.FindDrift = a.serverLog.Findings
 			settings.Out, settings.Err = a.Out, a.serverLog
 			settings.Version = buildVersion()
+			defer service.IgnoreHangup(settings.Log, "")()
 			ctx, stop := startDebugSocket(cmd, debugsocket.Dev, discloseFlags(cmd), settings.Log)
 			defer stop()
 			return dev.Run(ctx, settings)

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"syscall"
 	"time"
 
 	"github.com/doorward/doorward/cmd/doorward/config"
@@ -59,7 +60,7 @@ func Run(ctx context.Context, settings *config.Sidecar, p Process) error {
 	}
 	r := &reload{Process: p, settings: settings, signals: told, renewal: renewal, held: held}
 	renewing, err := serve(ctx, settings, p, r)
-	signal.Ignore(platform.RenewSignal)
+	signal.Ignore(platform.RenewSignal, syscall.SIGHUP) // also in the new program, until it handles them
 	if !renewing || ctx.Err() != nil {
 		return err
 	}

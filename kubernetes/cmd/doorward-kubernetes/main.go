@@ -19,6 +19,7 @@ import (
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/internal/logwriter"
+	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/internal/version"
 	"github.com/doorward/doorward/kubernetes"
 	"github.com/doorward/doorward/kubernetes/identities"
@@ -34,6 +35,7 @@ func main() {
 	log := slog.New(slog.NewJSONHandler(out, nil))
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	defer service.IgnoreHangup(log, "")()
 	if err := run(ctx, os.Args[1:], log); err != nil && ctx.Err() == nil {
 		log.Error("ended", "error", err)
 		out.Flush()

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/doorward/doorward/internal/logwriter"
+	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/client"
 	"github.com/doorward/doorward/sidecar/extauthz"
@@ -31,6 +32,7 @@ const patience = 10 * time.Second
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	defer service.IgnoreHangup(slog.Default(), "")()
 	if err := run(ctx, os.Args[1:]); err != nil && !errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintln(os.Stderr, "doorward-extauthz:", err)
 		os.Exit(1)
