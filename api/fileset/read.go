@@ -162,7 +162,11 @@ func decode(text []byte, at func(offset int) textfile.Position) (d portable.Docu
 	if textfile.JSON(text, &bare) == nil && bare.Statement != nil {
 		return d, errors.New("it is a policy document without a name: write policies: [{name: NAME, document: …}], with the policy as the value of document")
 	}
-	return d, textfile.StrictJSON(text, &d, at)
+	var f document
+	if err := textfile.StrictJSON(text, &f, at); err != nil {
+		return d, err
+	}
+	return f.expandGrants()
 }
 
 func readYAML(text []byte) (parts []portable.Document, err error) {

@@ -24,10 +24,10 @@ func Write(dir string, d portable.Document) error {
 	}
 	write := func(kind, name string, one portable.Document) error {
 		one.Format = d.Format
-		text, err := one.File()
+		text, err := one.FileWithGrants()
 		if _, account, _ := d.ExportedFrom(); account.Valid() && bytes.Contains(text, []byte(account)) {
 			one.Source = d.Source
-			text, err = one.File()
+			text, err = one.FileWithGrants()
 		}
 		if err != nil {
 			return err

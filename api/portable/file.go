@@ -20,15 +20,18 @@ type (
 	fileGroup struct {
 		Group
 		Inline []fileInline `json:"inline_policies,omitempty"`
+		Grants []Grant      `json:"grants,omitempty"`
 	}
 	fileRole struct {
 		Role
 		Trust  any          `json:"trust_policy"`
 		Inline []fileInline `json:"inline_policies,omitempty"`
+		Grants []Grant      `json:"grants,omitempty"`
 	}
 	fileUser struct {
 		User
 		Inline []fileInline `json:"inline_policies,omitempty"`
+		Grants []Grant      `json:"grants,omitempty"`
 	}
 	fileServiceAccount struct {
 		ServiceAccount
@@ -47,18 +50,28 @@ type (
 
 // File returns the document as JSON for people to read and change.
 func (d *Document) File() ([]byte, error) {
+	return d.encodeFile(func(list []Inline) ([]Inline, []Grant) { return list, nil })
+}
+
+// FileWithGrants is [Document.File] for identity files, which have the inline policies of grants in their short form.
+func (d *Document) FileWithGrants() ([]byte, error) { return d.encodeFile(extractGrants) }
+
+func (d *Document) encodeFile(split func([]Inline) ([]Inline, []Grant)) ([]byte, error) {
 	f := fileDocument{Format: d.Format, Source: d.Source}
 	for _, p := range d.Policies {
 		f.Policies = append(f.Policies, filePolicy{p, p.Document.object()})
 	}
 	for _, g := range d.Groups {
-		f.Groups = append(f.Groups, fileGroup{g, inlineFiles(g.Inline)})
+		inline, grants := split(g.Inline)
+		f.Groups = append(f.Groups, fileGroup{g, inlineFiles(inline), grants})
 	}
 	for _, r := range d.Roles {
-		f.Roles = append(f.Roles, fileRole{r, r.Trust.object(), inlineFiles(r.Inline)})
+		inline, grants := split(r.Inline)
+		f.Roles = append(f.Roles, fileRole{r, r.Trust.object(), inlineFiles(inline), grants})
 	}
 	for _, u := range d.Users {
-		f.Users = append(f.Users, fileUser{u, inlineFiles(u.Inline)})
+		inline, grants := split(u.Inline)
+		f.Users = append(f.Users, fileUser{u, inlineFiles(inline), grants})
 	}
 	for _, s := range d.ServiceAccounts {
 		account := fileServiceAccount{ServiceAccount: s}

@@ -1,6 +1,9 @@
 package policy
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // permissions are the actions that one access word allows.
 type permissions struct {
@@ -54,6 +57,21 @@ func (g Grant) IsUnedited(stored string) bool {
 
 // IsLegacy reports whether a stored policy is the grant's document as earlier releases wrote it, ignoring white space.
 func (g Grant) IsLegacy(stored string) bool { return normalize(stored) == g.render(legacyPermissions) }
+
+// RecognizeGrant returns the grant whose only inline policy has this name and document, ignoring white space. A document of an
+// earlier release is not recognized, because it allows less.
+func RecognizeGrant(name, stored string) (Grant, bool) {
+	rest, isNamed := strings.CutPrefix(name, "grant-")
+	if !isNamed {
+		return Grant{}, false
+	}
+	access, _, _ := strings.Cut(rest, "@")
+	path, _ := LinkedBy(stored)
+	bucket, prefix, _ := strings.Cut(path, "/")
+	g, err := NewGrant(bucket, prefix, []string{access})
+	g.Expires = Ends(stored)
+	return g, err == nil && g.name(access) == name && g.Document() == normalize(stored)
+}
 
 func normalize(stored string) string { return string(Print(ParseStored([]byte(stored), Identity))) }
 
