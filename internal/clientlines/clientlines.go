@@ -7,6 +7,7 @@ import (
 	_ "embed"
 	"encoding/json"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/doorward/doorward/internal/printable"
@@ -22,8 +23,8 @@ type Program struct {
 	Name string `json:"name"`
 	// Bucket is true if the configuration requires a bucket.
 	Bucket bool `json:"bucket"`
-	// Text has the placeholders {id}, {secret}, {endpoint}, {region} and {path}. A quotation mark in the braces selects the
-	// quoting: {path'} for a shell, {path"} for Python and JavaScript.
+	// Text has the placeholders {id}, {secret}, {endpoint}, {region}, {path} and {ca}. A quotation mark in the braces selects the
+	// quoting: {path'} for a shell, {path"} for Python and JavaScript. Without a CA bundle, the lines with {ca} are omitted.
 	Text string `json:"text"`
 }
 
@@ -34,6 +35,8 @@ type Values struct {
 	Endpoint, Path string
 	// Region is the region of the S3 server. Default: us-east-1.
 	Region string
+	// CABundle is the file of a private certificate authority, and may be empty.
+	CABundle string
 }
 
 var placeholder = regexp.MustCompile(`\{(\w+)(['"]?)\}`)
@@ -45,9 +48,13 @@ func Fill(v Values) (filled []Program) {
 		panic(err) // the JSON is embedded
 	}
 	values := map[string]string{"id": v.ID, "secret": v.Secret, "endpoint": v.Endpoint, "path": v.Path, "region": cmp.Or(v.Region, "us-east-1")}
+	values["ca"] = v.CABundle
 	for _, p := range programs {
 		if p.Bucket && v.Path == "" {
 			continue
+		}
+		if v.CABundle == "" {
+			p.Text = strings.Join(slices.DeleteFunc(strings.Split(p.Text, "\n"), hasCA), "\n")
 		}
 		p.Text = placeholder.ReplaceAllStringFunc(p.Text, func(text string) string {
 			found := placeholder.FindStringSubmatch(text)
@@ -57,6 +64,8 @@ func Fill(v Values) (filled []Program) {
 	}
 	return filled
 }
+
+func hasCA(line string) bool { return strings.Contains(line, "{ca") }
 
 func quote(value, by string) string {
 	switch {

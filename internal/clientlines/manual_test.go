@@ -63,3 +63,25 @@ func TestConfigurationsOverrideTheDefaultsThatFail(t *testing.T) {
 		}
 	}
 }
+
+func TestEachConfigurationNamesAPrivateAuthority(t *testing.T) {
+	want := map[string]string{
+		".env":          "\nAWS_CA_BUNDLE=/my ca.crt\nSSL_CERT_FILE=/my ca.crt",
+		"aws":           "\nexport AWS_CA_BUNDLE='/my ca.crt'\n",
+		"~/.aws/config": "\nca_bundle = /my ca.crt\n",
+		"rclone.conf":   "RCLONE_CA_CERT='/my ca.crt'\n",
+		"restic":        "RESTIC_CACERT='/my ca.crt'",
+		"boto3":         `verify="/my ca.crt",`,
+		"JavaScript":    "NODE_EXTRA_CA_CERTS='/my ca.crt'",
+	}
+	for _, p := range Fill(Values{Path: "photos", CABundle: "/my ca.crt"}) {
+		if want[p.Name] == "" || !strings.Contains(p.Text, want[p.Name]) {
+			t.Errorf("%s lacks %q:\n%s", p.Name, want[p.Name], p.Text)
+		}
+	}
+	for _, p := range Fill(Values{Path: "photos"}) {
+		if regexp.MustCompile(`(?i)cert|ca_bundle|verify`).MatchString(p.Text) {
+			t.Errorf("%s names an authority although there is none:\n%s", p.Name, p.Text)
+		}
+	}
+}
