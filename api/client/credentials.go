@@ -34,6 +34,9 @@ func (c Credentials) LogValue() slog.Value { return slog.StringValue(c.String())
 // Lookup reads.
 var ErrNoCredentials = errors.New("no credentials")
 
+// errNoSource is [ErrNoCredentials] if no source was named, as opposed to one that has failed.
+var errNoSource = fmt.Errorf("%w in the environment", ErrNoCredentials)
+
 // Lookup finds credentials in the order of the AWS command line: the named
 // profile if there is one, else AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and
 // AWS_SESSION_TOKEN, else the profile named by AWS_PROFILE or
@@ -47,9 +50,14 @@ func Lookup(getenv func(string) string, profile string) (Credentials, error) {
 	return lookup(getenv, profile, func(string, string) (Credentials, error) { return Credentials{}, nil })
 }
 
-// LookupOrRun is Lookup that also runs the credential_process of a profile.
+// LookupOrRun is Lookup that also runs the credential_process of a profile. If no profile is named and the default profile has no
+// credentials, it requests them from a container credentials endpoint on loopback.
 func LookupOrRun(ctx context.Context, getenv func(string) string, profile string) (Credentials, error) {
-	return lookup(getenv, profile, func(command, source string) (Credentials, error) { return runProcess(ctx, command, source) })
+	creds, err := lookup(getenv, profile, func(command, source string) (Credentials, error) { return runProcess(ctx, command, source) })
+	if errors.Is(err, errNoSource) && hasLocalContainer(getenv) {
+		return fromContainer(ctx, getenv)
+	}
+	return creds, err
 }
 
 // lookup looks for keys in the environment and in the credentials file, for a credential_process, and for keys in the
@@ -78,7 +86,7 @@ func lookup(getenv func(string) string, named string, run func(command, source s
 	if p.named {
 		return Credentials{}, fmt.Errorf("%w: profile %q has no aws_access_key_id in %s", ErrNoCredentials, p.name, credentialsFile(getenv))
 	}
-	return Credentials{}, fmt.Errorf("%w in the environment or in %s", ErrNoCredentials, credentialsFile(getenv))
+	return Credentials{}, fmt.Errorf("%w or in %s", errNoSource, credentialsFile(getenv))
 }
 
 func fromEnvironment(getenv func(string) string) (Credentials, error) {

@@ -22,6 +22,13 @@ func (s Session) Credentials(source string) Credentials {
 	return Credentials{AccessKeyID: s.AccessKeyID, SecretAccessKey: s.SecretAccessKey, SessionToken: s.SessionToken, Source: source}
 }
 
+// AsSession returns a client that signs as a session, in the session's own account.
+func (c *Client) AsSession(s Session) *Client {
+	other := c.As(s.Credentials("the store"))
+	other.config.Account = ""
+	return other
+}
+
 // AssumeRole says which session is wanted.
 type AssumeRole struct {
 	Role     iam.ARN // empty: the caller's own identity

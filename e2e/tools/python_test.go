@@ -1,6 +1,8 @@
 package tools
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -56,6 +58,19 @@ func testMountpoint(t *testing.T, p tool) {
 func testObstore(t *testing.T, p tool) {
 	forEachTarget(t, allTargets, func(t *testing.T, at target) {
 		p.runPytest(t, at.kind, at.env(t, manualCode(t, "applications.md", "AWS_ALLOW_HTTP=")), "test_obstore.py")
+	})
+	t.Run("renewal", func(t *testing.T) {
+		// obstore ignores AWS_EC2_METADATA_DISABLED.
+		metadata := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			t.Errorf("obstore has requested %s from the instance metadata service", r.URL)
+			w.WriteHeader(http.StatusBadRequest)
+		}))
+		defer metadata.Close()
+		at := startBuiltInTarget(t, plainBucket)
+		at.doorward(t, "settings", "set", "min_session=1")
+		env := at.env(t, "AWS_ALLOW_HTTP=true", "AWS_METADATA_ENDPOINT="+metadata.URL, "DOORWARD_ENDPOINT="+at.Endpoint)
+		t.Log(run(t, "", env, "doorward", "exec", "--renew", "--duration", "4s", "--bucket", targetBucket, "--prefix", "42/", "--access", "read,write",
+			"--", "python", filepath.Join(p.source, "renewal.py")))
 	})
 }
 

@@ -62,6 +62,30 @@ func SyncDir(path string) error {
 // Exec replaces this process with a program. It returns only if that fails.
 func Exec(path string, args, env []string) error { return syscall.Exec(path, args, env) }
 
+// RelayedSignals are the signals that a parent catches on behalf of its child.
+var RelayedSignals = []os.Signal{
+	syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGALRM, syscall.SIGPIPE,
+}
+
+// NeedsForwarding reports whether a child must get a signal from its parent. A terminal sends Ctrl-C and Ctrl-\ to its whole
+// foreground process group, and many programs skip their cleanup at a second interrupt. SIGPIPE concerns only the parent's output.
+func NeedsForwarding(signal os.Signal) bool {
+	if signal == syscall.SIGINT || signal == syscall.SIGQUIT {
+		return !isInForeground()
+	}
+	return signal != syscall.SIGPIPE
+}
+
+func isInForeground() bool {
+	terminal, err := os.Open("/dev/tty")
+	if err != nil {
+		return false
+	}
+	defer terminal.Close()
+	group, err := unix.IoctlGetInt(int(terminal.Fd()), unix.TIOCGPGRP)
+	return err == nil && group == syscall.Getpgrp()
+}
+
 // Detach keeps Ctrl-C in the terminal from reaching a command.
 func Detach(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }
 

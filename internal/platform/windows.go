@@ -64,6 +64,11 @@ func Exec(path string, args, env []string) error {
 	return err
 }
 
+var RelayedSignals = []os.Signal{os.Interrupt, syscall.SIGTERM}
+
+// NeedsForwarding returns false, because the console sends its events to each of its processes.
+func NeedsForwarding(os.Signal) bool { return false }
+
 func Detach(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}
 }
