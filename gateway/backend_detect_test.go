@@ -120,3 +120,17 @@ func TestServersThatIgnoreAPartOfAWrite(t *testing.T) {
 		}
 	}
 }
+
+func TestSettingsThatNameVersitygwApplyToTheBuiltInServer(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Server", "VERSITYGW")
+		w.Header().Set(lengthHeader, "true")
+	}))
+	defer server.Close()
+	c := Config{Backend: backend(server.Listener.Addr().String()), Key: sigv4.Credentials{AccessKeyID: backendKey}, Type: compat.Versitygw}
+	c.Probe = &probe.Report{Product: compat.Versitygw, Findings: map[string]probe.Finding{"CORS": probe.Yes}}
+	if warnings, err := c.CheckBackend(t.Context()); len(warnings) > 0 || err != nil {
+		t.Errorf("%q, %v", warnings, err)
+	}
+}

@@ -135,6 +135,7 @@ func (s *Server) Send(ctx context.Context, user int, method, path string, body [
 type Request struct {
 	User                int
 	Method, Path, Range string
+	CopyOf              string // the path of a copy's source
 	Body                []byte
 	HasMD5              bool // it sends Content-MD5, as rclone does
 }
@@ -147,6 +148,9 @@ func (s *Server) Do(ctx context.Context, request Request, w io.Writer) error {
 	}
 	if request.Range != "" {
 		r.Header.Set("Range", request.Range)
+	}
+	if request.CopyOf != "" {
+		r.Header.Set("X-Amz-Copy-Source", s.bucket+request.CopyOf)
 	}
 	if request.HasMD5 {
 		sum := md5.Sum(request.Body)

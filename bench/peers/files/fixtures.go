@@ -3,6 +3,7 @@ package files
 import (
 	"cmp"
 	"context"
+	"crypto/md5"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -22,6 +23,25 @@ func (s *Server) AddVersionedBucket(ctx context.Context) (*Server, error) {
 	}
 	const enabled = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 	return &versioned, owner.Send(ctx, 0, http.MethodPut, "?versioning", []byte(enabled))
+}
+
+// UploadInParts makes a multipart upload whose parts have the same content.
+func (s *Server) UploadInParts(ctx context.Context, path string, part []byte, count int) error {
+	var document strings.Builder
+	if err := s.Do(ctx, Request{Method: http.MethodPost, Path: path + "?uploads"}, &document); err != nil {
+		return err
+	}
+	_, id, _ := strings.Cut(document.String(), "<UploadId>")
+	id, _, _ = strings.Cut(id, "<")
+	path += "?uploadId=" + url.QueryEscape(id)
+	list, sum := []byte("<CompleteMultipartUpload>"), md5.Sum(part)
+	for n := 1; n <= count; n++ {
+		if err := s.Send(ctx, 0, http.MethodPut, fmt.Sprint(path, "&partNumber=", n), part); err != nil {
+			return err
+		}
+		list = fmt.Appendf(list, "<Part><PartNumber>%d</PartNumber><ETag>%x</ETag></Part>", n, sum)
+	}
+	return s.Send(ctx, 0, http.MethodPost, path, append(list, "</CompleteMultipartUpload>"...))
 }
 
 // LinkObjects fills the folder target with hard links to the uploaded objects in source, because uploads would take minutes.

@@ -32,7 +32,7 @@ type part struct {
 var parts = []part{
 	{"decision", decisionSection}, {"policies", policySection}, {"requests", requestSection}, {"caches", cacheSection}, {"authz", authzSection},
 	{"datapath", dataPathSection}, {"deployed", deployedSection}, {"flood", floodSection},
-	{"stack", stackSection}, {"versions", versionSection}, {"idle", idleSection}, {"files", filesSection}, {"synced", syncedSection},
+	{"stack", stackSection}, {"forms", formSection}, {"idle", idleSection}, {"files", filesSection}, {"synced", syncedSection},
 	{"waits", waitSection}, {"used", usedSection}, {"tenfold", tenfoldSection},
 	{"write", writeSection}, {"changes", changeSection}, {"calls", callSection}, {"large", largeSection},
 	{"overload", overloadSection}, {"burst", burstSection},
