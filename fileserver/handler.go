@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -129,6 +130,8 @@ type mapping struct {
 
 var mappings = sync.Pool{New: func() any { return new(mapping) }}
 
+var errOtherOwner = fault.New("AccessDenied", http.StatusForbidden, "The bucket does not belong to the expected owner.")
+
 // parse sets the operation and the names.
 func (x *exchange) parse() error {
 	m := mappings.Get().(*mapping)
@@ -141,6 +144,10 @@ func (x *exchange) parse() error {
 	}
 	if bucket := m.result.Bucket; bucket != "" && !call.IsBucketName(bucket) {
 		return fault.InvalidBucketName.For(bucket)
+	}
+	owners := slices.Concat(m.result.ExpectedOwners, m.result.ExpectedSourceOwners)
+	if slices.ContainsFunc(owners, func(owner string) bool { return owner != x.config.AccessKey }) {
+		return errOtherOwner
 	}
 	x.Operation = m.result.Operation
 	x.Name = nameOf(&m.result.Place)

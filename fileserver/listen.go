@@ -39,16 +39,14 @@ type listener struct{ net.Listener }
 
 // Accept implements [net.Listener].
 func (l listener) Accept() (net.Conn, error) {
-	switch accepted, err := l.Listener.Accept(); conn := accepted.(type) {
-	case *net.TCPConn:
-		return connection{transfer.Quick(conn)}, nil
-	case *net.UnixConn:
-		return connection{conn}, nil
-	default:
+	conn, err := l.Listener.Accept()
+	if err != nil {
 		return nil, err
 	}
+	return connection{conn.(stream), transfer.QuickStream(conn)}, nil
 }
 
+// stream is a TCP or unix connection.
 type stream interface {
 	net.Conn
 	download.Socket
@@ -56,7 +54,16 @@ type stream interface {
 }
 
 // connection is a [transfer.Socket].
-type connection struct{ stream }
+type connection struct {
+	stream
+	quick io.ReadWriter
+}
+
+// Read implements [net.Conn].
+func (c connection) Read(p []byte) (int, error) { return c.quick.Read(p) }
+
+// Write implements [net.Conn].
+func (c connection) Write(p []byte) (int, error) { return c.quick.Write(p) }
 
 // ReadFrom is called by net/http for the body of a response.
 func (c connection) ReadFrom(body io.Reader) (int64, error) { return download.Send(c.stream, body) }

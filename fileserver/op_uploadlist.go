@@ -34,7 +34,7 @@ func (x *exchange) listUploads() (err error) {
 			l.addKey("Key", u.Key)
 			l.add("UploadId", u.ID)
 			l.addTime("Initiated", u.Initiated)
-			x.addUploadOwner(l.document)
+			addUploadOwner(l.document)
 			l.addKind(u.Kind)
 		})
 	}
@@ -42,9 +42,10 @@ func (x *exchange) listUploads() (err error) {
 	return x.write(l.document)
 }
 
-func (x *exchange) addUploadOwner(d *document) {
-	d.addOwner("Initiator", x.config.AccessKey)
-	d.addOwner("Owner", x.config.AccessKey)
+// addUploadOwner names nobody, because the server does not know the gateway's users.
+func addUploadOwner(d *document) {
+	d.addOwner("Initiator", "")
+	d.addOwner("Owner", "")
 	d.add("StorageClass", storageClass)
 }
 
@@ -62,7 +63,7 @@ func (x *exchange) listParts() error {
 	d.add("Bucket", x.Bucket)
 	d.add("Key", x.Key)
 	d.add("UploadId", x.Upload)
-	x.addUploadOwner(d)
+	addUploadOwner(d)
 	d.addKind(parts.Kind)
 	err = addParts(d, parts, after, cmp.Or(limit, maxPage)) // some SDKs send 0 for no limit
 	if errors.Is(err, fs.ErrNotExist) {

@@ -47,8 +47,11 @@ var errSeveralChecksums = fault.InvalidRequest("A request can have only one x-am
 func (x *exchange) findChecksum() (sum checksum.Sum, _ error) {
 	for name, values := range x.Header {
 		algorithm := checksum.AlgorithmOf(name)
-		if algorithm == "" || len(values) == 0 || values[0] == "" {
+		if algorithm == "" || len(values) == 0 {
 			continue
+		}
+		if values[0] == "" {
+			return sum, fault.InvalidRequest("The header " + checksum.Header(algorithm) + " is empty.")
 		}
 		if sum.Algorithm != "" || len(values) > 1 {
 			return sum, errSeveralChecksums
@@ -91,8 +94,8 @@ func decodeDigest(text string, size int) []byte {
 // newBody returns the body with the checks that the headers demand. sum is that of the body.
 func (x *exchange) newBody(sum checksum.Sum) (payload.Body, error) {
 	body := payload.Body{Reader: &x.body, Size: x.length, Checksum: sum}
-	if text := x.get("Content-Md5"); text != "" {
-		body.MD5 = decodeDigest(text, md5.Size)
+	if values := x.Header["Content-Md5"]; len(values) > 0 {
+		body.MD5 = decodeDigest(values[0], md5.Size)
 		if body.MD5 == nil {
 			return body, fault.BadRequest("InvalidDigest", "Content-MD5 is not an MD5 in base64.")
 		}

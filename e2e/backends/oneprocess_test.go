@@ -62,6 +62,17 @@ func TestOneProcessStoresNoAlteredBody(t *testing.T) {
 	}
 }
 
+// The server knows only the gateway's key as an owner.
+func TestTheExpectedOwnerStaysAtTheGateway(t *testing.T) {
+	t.Parallel()
+	s := startSite(t, "--s3")
+	owner := pairs("x-amz-expected-bucket-owner", "000000000000")
+	s.gateway.do(t, request{method: "PUT", bucket: "lab"})
+	s.gateway.do(t, request{method: "PUT", bucket: "lab", key: "a", header: owner})
+	s.gateway.do(t, request{method: "GET", bucket: "lab", key: "a", query: owner})
+	s.gateway.do(t, request{method: "PUT", bucket: "lab", key: "b", header: pairs("X-Amz-Copy-Source", "lab/a", "X-Amz-Source-Expected-Bucket-Owner", "000000000000")})
+}
+
 func crc32Of(text string) string {
 	return base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE([]byte(text))))
 }
