@@ -26,13 +26,17 @@ type formRequest struct {
 }
 
 func listFormRequests() (all []formRequest) {
-	copying := stackRequest{name: "copy of 32 MiB", Request: files.Request{Method: http.MethodPut, Path: "/data/copy", CopyOf: "/data/large"}, count: 2}
+	copying := stackRequest{name: "copy of 32 MiB", Request: files.Request{Method: http.MethodPut, Path: "/data/copy", CopyOf: "/data/large"}, count: 2, isLarge: true}
 	for _, r := range append(slices.Clone(stackRequests), copying) {
 		if r.isPaged || r.HasMD5 {
 			continue
 		}
 		r.Body = make([]byte, r.size)
-		round := func(ctx context.Context, s *files.Server) (float64, error) { return r.measureRound(ctx, s, 1) }
+		clients := files.MaxClients
+		if r.isLarge {
+			clients = 1
+		}
+		round := func(ctx context.Context, s *files.Server) (float64, error) { return r.measureRound(ctx, s, clients) }
 		all = append(all, formRequest{r.name, r.isVersioned, round})
 	}
 	return append(all,
@@ -74,7 +78,7 @@ func formSection(p *page) (err error) {
 			if r.isVersioned && pair.ours.versioned == nil {
 				continue
 			}
-			figures, err := p.alternate(7, report.Nanoseconds, p.enter(pair.ours, r), p.enter(pair.peer, r))
+			figures, err := p.alternate(5, report.Nanoseconds, p.enter(pair.ours, r), p.enter(pair.peer, r))
 			if err != nil {
 				return fmt.Errorf("%s: %w", r.name, err)
 			}
