@@ -88,7 +88,7 @@ func (s *server) explainSquash() string {
 	case !s.top.isOnNFS():
 		return ""
 	case s.own.uid == 0:
-		return "If the export has root_squash, the server cannot run as root: install it with `doorward setup --shared`. The following command helps only without root_squash. "
+		return "If the export has root_squash, the server cannot run as root: install it with `doorward setup --shared DIR`. The following command helps only without root_squash. "
 	}
 	return "If the export has root_squash, use the following command on the NFS server, with the path that the directory has there. "
 }
