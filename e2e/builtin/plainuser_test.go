@@ -54,7 +54,7 @@ func TestAPlainUserFollowsEachHint(t *testing.T) {
 		bob.issue(t, "service-account create").wantUpload(t, true)
 	})
 	t.Run("an expiring service account", func(t *testing.T) {
-		app := bob.issue(t, "service-account create --expires 1d")
+		app := bob.issue(t, "service-account create --expires 8d")
 		bob.run(t, suggestedCommands(t, app.run(t, "whoami", "As the user bob"))[0])
 		if out := app.run(t, "whoami"); strings.Contains(out, "expires") {
 			t.Errorf("the key still expires soon: %s", out)
@@ -62,7 +62,7 @@ func TestAPlainUserFollowsEachHint(t *testing.T) {
 	})
 	t.Run("only an administrator extends an access key", func(t *testing.T) {
 		admin.addUser(t, "dana", "--policy self-service")
-		key := admin.issue(t, "access-key create dana --expires 1d")
+		key := admin.issue(t, "access-key create dana --expires 8d")
 		key.run(t, "whoami", "Ask an administrator for a new key.")
 		key.fail(t, "access-key rotate --expires never", "AccessDenied")
 	})
