@@ -42,7 +42,7 @@ func TestEventsOfASession(t *testing.T) {
 			wait.Until(t, "the request is logged", func() bool { return strings.HasSuffix(log.String(), "\n") })
 			var e v1.AccessEvent
 			err := json.Unmarshal([]byte(log.String()), &e)
-			if got := fmt.Sprint([]any{e.Type, e.Owner, e.Principal != "", e.SourceIdentity}); err != nil || got != fmt.Sprint(want) || e.AccessKey != job.AccessKeyID || e.Key != "a" {
+			if got := fmt.Sprint(e.Type, e.Owner, e.Principal != "", e.SourceIdentity); err != nil || got != fmt.Sprint(want...) || e.AccessKey != job.AccessKeyID || e.Key != "a" {
 				t.Errorf("%s: %s, %v; want %v", name, log.String(), err, want)
 			}
 		}

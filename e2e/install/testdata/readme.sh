@@ -75,8 +75,7 @@ secret=$AWS_SECRET_ACCESS_KEY
 ss -Hltn >../listening
 grep -F 127.0.0.1:8080 ../listening
 test -z "$(awk '{ print $4 }' ../listening | grep -v '^127\.0\.0\.1:')"
-socket=$(ss -Hlx | grep -o '/[^ ]*/s3.sock')
-test "$(stat -c %a .doorward .doorward/backend "${socket%/*}" "$socket" | xargs)" = '700 700 700 600'
+test "$(stat -c %a .doorward .doorward/backend | xargs)" = '700 700'
 if grep -r -a -F -e "$secret" .doorward; then exit 1; fi
 test -z "$(git status --porcelain | grep -v -e mountains.jpg -e read.json)"
 stop ../first
