@@ -3,6 +3,7 @@ package cors
 import (
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,4 +32,37 @@ func FuzzRules(f *testing.F) {
 			t.Errorf("every origin can send credentials: %v", response)
 		}
 	})
+}
+
+func TestARuleMustAllowTheOriginTheMethodAndEachHeader(t *testing.T) {
+	rules := Rules{{AllowedOrigin: []string{"https://*.a"}, AllowedMethod: []string{"GET"}, AllowedHeader: []string{"X-Amz-*"}}}
+	if rules.Find(Request{"https://b.a", "GET", []string{"x-amz-date"}}) == nil {
+		t.Error("the rule does not allow its request")
+	}
+	for _, q := range []Request{{"https://b.c", "GET", nil}, {"https://b.a", "PUT", nil}, {"https://b.a", "GET", []string{"x-amz-date", "range"}}} {
+		if rules.Find(q) != nil {
+			t.Errorf("the rule allows %v", q)
+		}
+	}
+}
+
+func TestInvalidRulesAreRejected(t *testing.T) {
+	origin, method := []string{"*"}, []string{"GET"}
+	most := slices.Repeat(Rules{{AllowedOrigin: origin, AllowedMethod: method}}, maxRules)
+	if err := most.Validate(); err != nil {
+		t.Error(err)
+	}
+	for name, rules := range map[string]Rules{
+		"none":              nil,
+		"too many":          append(most, most[0]),
+		"no origin":         {{AllowedMethod: method}},
+		"no method":         {{AllowedOrigin: origin}},
+		"two wildcards":     {{AllowedOrigin: []string{"*.*"}, AllowedMethod: method}},
+		"an unknown method": {{AllowedOrigin: origin, AllowedMethod: []string{"PATCH"}}},
+		"a line break":      {{AllowedOrigin: origin, AllowedMethod: method, ExposeHeader: []string{"a\nb"}}},
+	} {
+		if rules.Validate() == nil {
+			t.Errorf("%s: accepted", name)
+		}
+	}
 }

@@ -45,3 +45,15 @@ func TestARangeSelectsTheBytesBetweenItsBounds(t *testing.T) {
 		}
 	})
 }
+
+func TestAHugeBoundEndsWithTheObject(t *testing.T) {
+	if got, isPartial, err := ParseRange("bytes=2-99999999999999999999", 5); got != (Range{2, 3}) || !isPartial || err != nil {
+		t.Errorf("%v, %t, %v", got, isPartial, err)
+	}
+}
+
+func TestACopyWithoutARangeHasAllBytes(t *testing.T) {
+	if got, err := ParseCopyRange("", 5); got != (Range{0, 5}) || err != nil {
+		t.Errorf("%v, %v", got, err)
+	}
+}
