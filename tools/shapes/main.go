@@ -22,8 +22,9 @@ func main() {
 		log.Fatal(err)
 	}
 	released, now := shapes{}, shapes{}
-	err = errors.Join(released.addOpenAPI(os.Args[2]), now.addOpenAPI(os.Args[4]), released.addScenario(os.Args[1]), now.addScenario(os.Args[3]))
-	if err != nil {
+	ofReleased := make(chan error) // the scenarios mostly wait, so they run at the same time
+	go func() { ofReleased <- errors.Join(released.addOpenAPI(os.Args[2]), released.addScenario(os.Args[1])) }()
+	if err := errors.Join(now.addOpenAPI(os.Args[4]), now.addScenario(os.Args[3]), <-ofReleased); err != nil {
 		log.Fatal(err)
 	}
 	if unlisted := findUnlisted(names, listedLines(commands), listedLines(omitted)); len(unlisted) > 0 {

@@ -167,7 +167,7 @@ func (r *scenario) start(line string) (stop func(), err error) {
 }
 
 func (r *scenario) waitFor(check func() error) (err error) {
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(250 * time.Millisecond) {
 		if err = check(); err == nil {
 			return nil
 		}
