@@ -23,7 +23,7 @@ var floors = [][]string{
 	{"iam", "internal/cache", "internal/clockguard", "internal/debugsocket", "internal/dnscache", "internal/durable", "internal/filelock", "internal/forwarded", "internal/freeport", "internal/glob", "internal/health", "internal/race", "internal/testtransport", "internal/textfile", "internal/tier", "internal/transfer", "internal/turn", "internal/wait"},
 	{"internal/seal", "internal/token", "internal/lockout", "internal/logwriter", "internal/manual", "internal/clientlines", "internal/linkpath", "internal/releases", "internal/service", "authz/form", "authz/head"},
 	{"iam/state", "iam/wire", "authz/policy", "authz/sigv4", "authz/s3", "sidecar/protocol"},
-	{"authz", "fsm", "raft", "sidecar/client"},
+	{"authz", "fsm", "internal/lifecycle", "raft", "sidecar/client"},
 	{"api", "cluster", "sidecar", "console"},
 	{"embed", "store", "gateway"},
 	{"middleware", "fileserver"},
@@ -39,7 +39,7 @@ var sideways = map[string]string{
 
 // quiet rooms replay alike on every replica and decide alike on every host: they
 // start no goroutine, read no clock, roll no dice, do no I/O and write no log.
-var quiet = []string{"iam", "authz", "fsm", "sidecar/protocol", "api/ancestry", "api/effect", "api/guard", "api/settle", "api/publicaccess"}
+var quiet = []string{"iam", "authz", "fsm", "sidecar/protocol", "api/ancestry", "api/effect", "api/guard", "api/settle", "api/publicaccess", "internal/lifecycle"}
 
 // banned imports of the quiet rooms, each with the reason.
 var banned = map[string]string{
