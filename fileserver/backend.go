@@ -18,7 +18,7 @@ type Backend interface {
 	Buckets
 	Objects
 	Uploads
-	// Versioning returns nil if the backend has no versions and no Object Lock.
+	// Versioning returns nil if the backend has no versions, no Object Lock and no lifecycle rules.
 	Versioning() Versioning
 
 	// ExpireUploads removes the multipart uploads that have received no part since cutoff, and logs each. With the
@@ -75,7 +75,7 @@ type Uploads interface {
 	AbortUpload(r *call.Request, initiated time.Time) error
 }
 
-// Versioning has the versions and the Object Lock of a [Backend].
+// Versioning has the versions, the Object Lock and the lifecycle rules of a [Backend].
 type Versioning interface {
 	ReadProtection(bucket string) (call.Protection, error)
 	SetVersioning(bucket string, isEnabled bool) error
@@ -87,4 +87,7 @@ type Versioning interface {
 	WriteRetention(*call.Request, call.Retention) error
 	ReadHold(*call.Request) (call.Hold, error)
 	WriteHold(*call.Request, call.Hold) error
+	ReadLifecycle(bucket string) (call.Lifecycle, error)
+	// WriteLifecycle returns only when the earlier rules can delete nothing more.
+	WriteLifecycle(bucket string, wanted call.Lifecycle) error
 }

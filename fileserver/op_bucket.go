@@ -8,6 +8,7 @@ import (
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/fault"
+	"github.com/doorward/doorward/internal/lifecycle"
 )
 
 // These headers are in each response to ListBuckets. The gateway recognizes this server by lengthHeader. That of 0.22 also needs
@@ -26,6 +27,9 @@ const (
 func (x *exchange) listBuckets() error {
 	x.set(lengthHeader, "true")
 	x.set(twinsHeader, "true")
+	if x.files.Versioning() != nil {
+		x.set(lifecycle.OfferedHeader, "true")
+	}
 	limit, err := parseCount("max-buckets", x.query.Get("max-buckets"), maxBuckets)
 	if err != nil || limit < 1 || limit > maxBuckets {
 		return fault.InvalidArgument("max-buckets", x.query.Get("max-buckets"), "an integer from 1 to 10000")

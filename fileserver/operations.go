@@ -27,6 +27,10 @@ var operations = [s3.NumOperations]func(*exchange) error{
 	s3.OpPutBucketCors:    (*exchange).putCORS,
 	s3.OpDeleteBucketCors: (*exchange).deleteCORS,
 
+	s3.OpGetBucketLifecycleConfiguration: (*exchange).getLifecycle,
+	s3.OpPutBucketLifecycleConfiguration: (*exchange).putLifecycle,
+	s3.OpDeleteBucketLifecycle:           (*exchange).deleteLifecycle,
+
 	s3.OpGetBucketTagging:    (*exchange).getBucketTags,
 	s3.OpPutBucketTagging:    (*exchange).putBucketTags,
 	s3.OpDeleteBucketTagging: (*exchange).deleteBucketTags,

@@ -65,6 +65,12 @@ const (
 	Policy    Setting = "policy"    // of 0.22 or earlier; it is not applied
 )
 
+// Lifecycle is the lifecycle configuration of a bucket. The zero value means that it has none.
+type Lifecycle struct {
+	Document          []byte
+	TransitionMinimum string // one of S3's two words
+}
+
 // OwnerEnforced is the default of [Ownership].
 const OwnerEnforced = "BucketOwnerEnforced"
 

@@ -95,6 +95,7 @@ var (
 	BucketNotEmpty     = BucketError{"BucketNotEmpty", http.StatusConflict, "The bucket is not empty. Delete its objects, versions and delete markers first."}
 	NoBucketLock       = BucketError{"ObjectLockConfigurationNotFoundError", http.StatusNotFound, "Object Lock is not enabled for the bucket."}
 	NoCORS             = BucketError{"NoSuchCORSConfiguration", http.StatusNotFound, "The bucket has no CORS rules."}
+	NoLifecycle        = BucketError{"NoSuchLifecycleConfiguration", http.StatusNotFound, "The bucket has no lifecycle rules."}
 	NoOwnership        = BucketError{"OwnershipControlsNotFoundError", http.StatusNotFound, "The bucket has no ownership controls."}
 	NoPolicy           = BucketError{"NoSuchBucketPolicy", http.StatusNotFound, "The bucket has no policy."}
 	NoTags             = BucketError{"NoSuchTagSet", http.StatusNotFound, "The bucket has no tags."}

@@ -1,0 +1,69 @@
+package fileserver
+
+import (
+	"cmp"
+
+	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/fileserver/internal/fault"
+	"github.com/doorward/doorward/internal/lifecycle"
+)
+
+// transitionHeader has no effect without transitions, but Terraform plans a change unless it is returned.
+const (
+	transitionHeader  = "X-Amz-Transition-Default-Minimum-Object-Size"
+	defaultTransition = "all_storage_classes_128K"
+)
+
+var (
+	errNoLifecycle       = fault.NotImplemented("A shared file system has no lifecycle rules.")
+	errUnauthorizedRules = fault.NotImplemented("This S3 server accepts lifecycle rules only from a gateway that checks their permissions. Use a gateway of 0.23 or later.")
+)
+
+func (x *exchange) getLifecycle() error {
+	if x.files.Versioning() == nil {
+		return errNoLifecycle
+	}
+	stored, err := x.files.Versioning().ReadLifecycle(x.Bucket)
+	if err != nil {
+		return err
+	}
+	if stored.Document == nil {
+		return fault.NoLifecycle.For(x.Bucket)
+	}
+	x.set(transitionHeader, stored.TransitionMinimum)
+	x.writeXML(stored.Document)
+	return nil
+}
+
+func (x *exchange) putLifecycle() error {
+	if x.files.Versioning() == nil {
+		return errNoLifecycle
+	}
+	if x.get(lifecycle.AuthorizedHeader) != "true" {
+		return errUnauthorizedRules
+	}
+	minimum, err := x.readChoice(transitionHeader, defaultTransition, "varies_by_storage_class")
+	if err != nil {
+		return err
+	}
+	document, err := x.readSetting(lifecycle.MaxBytes)
+	if err != nil {
+		return err
+	}
+	if _, err := lifecycle.Parse(document); err != nil {
+		return err
+	}
+	wanted := call.Lifecycle{Document: document, TransitionMinimum: cmp.Or(minimum, defaultTransition)}
+	if err := x.files.Versioning().WriteLifecycle(x.Bucket, wanted); err != nil {
+		return err
+	}
+	x.set(transitionHeader, wanted.TransitionMinimum)
+	return nil
+}
+
+func (x *exchange) deleteLifecycle() error {
+	if x.files.Versioning() == nil {
+		return errNoLifecycle
+	}
+	return x.noContent(x.files.Versioning().WriteLifecycle(x.Bucket, call.Lifecycle{}))
+}
