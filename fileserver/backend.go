@@ -24,8 +24,9 @@ type Backend interface {
 	// ExpireUploads removes the multipart uploads that have received no part since cutoff, and logs each. With the
 	// zero time, it only finishes removals that were interrupted.
 	ExpireUploads(ctx context.Context, cutoff time.Time)
-	// ExpireVersions removes the old versions that the backend is configured to expire, and logs a summary for each bucket.
-	ExpireVersions(context.Context)
+	// Sweep removes the old versions that the backend is configured to expire, applies the lifecycle rules, and logs a summary
+	// for each bucket.
+	Sweep(context.Context)
 	// Findings returns the health conditions that hold. It can wait for some seconds for a mount.
 	Findings() Findings
 	// Space describes the disk as the last call of Findings has seen it. It returns nil if that is unknown.

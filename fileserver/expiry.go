@@ -41,9 +41,9 @@ func awaitExpiry(ctx context.Context, files Backend, interval time.Duration) {
 	}
 }
 
-// expireVersions runs every hour, but not at the start, so that an operator who has restored an old copy can still turn it off. It
+// sweepHourly runs every hour, but not at the start, so that an operator who has restored an old copy can still turn it off. It
 // spends at most 5% of its time on that, because it reads every key.
-func expireVersions(ctx context.Context, files Backend) {
+func sweepHourly(ctx context.Context, files Backend) {
 	for pause := maxExpiryInterval; ; {
 		select {
 		case <-ctx.Done():
@@ -51,7 +51,7 @@ func expireVersions(ctx context.Context, files Backend) {
 		case <-time.After(pause):
 		}
 		began := time.Now()
-		files.ExpireVersions(ctx)
+		files.Sweep(ctx)
 		pause = max(maxExpiryInterval, 19*time.Since(began))
 	}
 }

@@ -12,12 +12,12 @@ type expiringBackend struct {
 	runs chan time.Time
 }
 
-func (b expiringBackend) ExpireVersions(context.Context) { b.runs <- time.Now() }
+func (b expiringBackend) Sweep(context.Context) { b.runs <- time.Now() }
 
 func TestVersionsFirstExpireAnHourAfterTheStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start, files := time.Now(), expiringBackend{runs: make(chan time.Time)}
-		go expireVersions(t.Context(), files)
+		go sweepHourly(t.Context(), files)
 		for _, want := range []time.Duration{time.Hour, 2 * time.Hour} {
 			if got := (<-files.runs).Sub(start); got != want {
 				t.Errorf("a run began after %v, want %v", got, want)

@@ -23,6 +23,7 @@ const (
 	DiskFailing          = "disk_failing"
 	DiskFull             = "disk_full"
 	DiskSpaceLow         = "disk_space_low"
+	ExpiryFailing        = "expiry_failing"
 	FileAccessStalled    = "file_access_stalled"
 	FilesDamaged         = "files_damaged"
 	GroupLookupFailed    = "group_lookup_failed"

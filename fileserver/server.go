@@ -54,13 +54,13 @@ func ChooseSyncer(isOff bool, log io.Writer) durable.Syncer {
 	return durable.Off
 }
 
-// Maintain expires uploads and versions in the background. stop ends that, and then shuts down the backend, so that the next
+// Maintain expires uploads, versions and objects in the background. stop ends that, and then shuts down the backend, so that the next
 // server can open the directory.
 func Maintain(files Backend, uploadExpiry time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var expiry sync.WaitGroup
 	expiry.Go(func() { expireUploads(ctx, files, uploadExpiry) })
-	expiry.Go(func() { expireVersions(ctx, files) })
+	expiry.Go(func() { sweepHourly(ctx, files) })
 	return func() {
 		cancel()
 		expiry.Wait()

@@ -36,6 +36,7 @@ const (
 var fileServerConditions = map[string]*health.Condition{
 	health.DirectoryUnavailable.Code: health.DirectoryUnavailable,
 	health.DirectoriesUnserved.Code:  health.DirectoriesUnserved,
+	health.ExpiryFailing.Code:        health.ExpiryFailing,
 	health.FileAccessStalled.Code:    health.FileAccessStalled,
 	health.FilesDamaged.Code:         health.FilesDamaged,
 	health.GroupLookupFailed.Code:    health.GroupLookupFailed,

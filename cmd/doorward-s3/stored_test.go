@@ -3,6 +3,7 @@ package main
 import (
 	"os/exec"
 	"runtime"
+	"strings"
 	"testing"
 
 	"github.com/doorward/doorward/internal/releases"
@@ -35,6 +36,34 @@ func TestTheReleaseServesADirectoryOfThisBuild(t *testing.T) {
 	for i := range want {
 		if got[i] != want[i] {
 			t.Errorf("got\n%s\nwant\n%s", got[i], want[i])
+		}
+	}
+}
+
+func TestLifecycleRulesSurviveADowngrade(t *testing.T) {
+	const put = "PUT /bucket?lifecycle | X-Amz-Doorward-Lifecycle-Authorized: true | =<LifecycleConfiguration><Rule><Status>Enabled</Status>" +
+		"<Expiration><Days>7</Days></Expiration></Rule></LifecycleConfiguration>"
+	release, dir := releases.FileServer(t), newShortDir(t)
+	for _, step := range []struct {
+		program  string
+		requests []string
+		want     string // of the last
+	}{
+		{"", []string{"PUT /bucket", "PUT /bucket/a | =abc", put}, "200"},
+		{release, []string{"GET /bucket?list-type=2"}, "KeyCount(1)"},
+		{release, []string{"PUT /bucket/.sgwtmp/lifecycle.xml | =other"}, "400"},
+		{"", []string{"GET /bucket?lifecycle"}, "Days(7)"},
+		{release, []string{"DELETE /bucket/a", "DELETE /bucket", "PUT /bucket"}, "200"},
+		{"", []string{"GET /bucket?lifecycle"}, "NoSuchLifecycleConfiguration"},
+	} {
+		s := startProgram(t, step.program, dir, false)
+		var got string
+		for _, request := range step.requests {
+			got = s.send(request)
+		}
+		s.stop()
+		if !strings.Contains(got, step.want) {
+			t.Errorf("%q: got\n%s\nwant %s", step.requests, got, step.want)
 		}
 	}
 }

@@ -40,24 +40,37 @@ func (b *Backend) recordRemoval(name string, err error) {
 	}
 }
 
-func (b *Backend) expireUpload(dir location, cutoff time.Time) {
+// withIdleUpload calls do with the locks of an upload, unless a part is arriving, or the upload is being completed.
+func (b *Backend) withIdleUpload(dir location, do func(fs.FileInfo) error) error {
 	for _, locks := range []*nameLocks{&b.transfers, &b.writers} {
 		unlock := locks.tryLock(dir.path())
-		if unlock == nil { // a part is arriving, or the upload is being completed
-			return
+		if unlock == nil {
+			return nil
 		}
 		defer unlock()
 	}
 	info, err := os.Lstat(dir.path())
-	if err != nil || !info.ModTime().Before(cutoff) {
-		return
-	}
-	key, _ := b.store.get(dir.child(".."), keyAttribute) // only for the log
-	name := fmt.Sprintf("upload %s of %q", filepath.Base(dir.key), dir.bucketName()+"/"+string(key))
-	err = b.removeUploadLocked(dir)
-	b.recordRemoval(dir.path(), err)
 	if err != nil {
-		return
+		return err
 	}
-	fmt.Fprintf(b.log, "doorward-s3: %s has expired: it has received no part since %s\n", name, info.ModTime().UTC().Format(time.RFC3339))
+	return do(info)
+}
+
+func (b *Backend) expireUpload(dir location, cutoff time.Time) {
+	_ = b.withIdleUpload(dir, func(info fs.FileInfo) error { // a failed removal is recorded
+		if info.ModTime().Before(cutoff) {
+			b.recordRemoval(dir.path(), b.removeExpiredUpload(dir, info))
+		}
+		return nil
+	})
+}
+
+func (b *Backend) removeExpiredUpload(dir location, info fs.FileInfo) error {
+	key, _ := b.store.get(dir.child(".."), keyAttribute) // only for the log
+	if err := b.removeUploadLocked(dir); err != nil {
+		return err
+	}
+	fmt.Fprintf(b.log, "doorward-s3: upload %s of %q has expired: it has received no part since %s\n",
+		filepath.Base(dir.key), dir.bucketName()+"/"+string(key), info.ModTime().UTC().Format(time.RFC3339))
+	return nil
 }

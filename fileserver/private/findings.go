@@ -23,7 +23,7 @@ const (
 
 // Findings implements [fileserver.Backend].
 func (b *Backend) Findings() fileserver.Findings {
-	found := fileserver.Findings{fileserver.PartsNotRemoved: b.failedRemovals.Causes()}
+	found := fileserver.Findings{fileserver.PartsNotRemoved: b.failedRemovals.Causes(), fileserver.ExpiryFailing: b.failedSweeps.describe()}
 	if code, cause := b.diagnoseDisk(); cause != "" {
 		found[code] = []string{fmt.Sprintf("the disk of %s %s", b.dirs.objects, cause)}
 	}

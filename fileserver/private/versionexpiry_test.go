@@ -99,7 +99,7 @@ func TestAVersionOfUnknownAgeStays(t *testing.T) {
 func TestAVersionThatIsRestoredDuringASweepStays(t *testing.T) {
 	s := startVersioned(t, newLayout(t, withXattrs))
 	id, marker := s.put("a", "one", ""), s.remove("a", "")
-	running := sweep{Backend: s.files, cutoff: s.clock.Now().Add(day)}
+	running := sweep{Backend: s.files, bucket: inBucket(""), cutoff: s.clock.Now().Add(day)}
 	s.remove("a", marker)
 	must(t, running.expire(inBucket("a"), id))
 	s.want("a", "", "one [] map[]")
@@ -124,8 +124,8 @@ func TestTheServerExpiresOnlyTheNamedBuckets(t *testing.T) {
 	files, err := Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Disk: durable.Off, Log: log, VersionExpiry: VersionExpiry{day, []string{"bucket", "typo"}}})
 	must(t, err)
 	s = serve(t, files)
-	files.ExpireVersions(s.ctx)
-	if !strings.Contains(log.String(), `"typo": "NoSuchBucket: The specified bucket does not exist`) {
+	files.Sweep(s.ctx)
+	if !strings.Contains(log.String(), "the bucket typo, which does not exist") {
 		t.Errorf("the log lacks the missing bucket:\n%s", log)
 	}
 	if want := "bucket bucket: removed 260 versions (780 bytes) and 260 delete markers"; !strings.Contains(log.String(), want) {

@@ -17,10 +17,17 @@ const sweepBatch = 256
 
 // filesBelow yields the key of each entry that is not a folder, in no order. It yields a folder only with the error of reading it.
 func filesBelow(dir location) iter.Seq2[location, error] {
-	return func(yield func(location, error) bool) { yieldFiles(dir, yield) }
+	return func(yield func(location, error) bool) {
+		yieldKeys(dir, func(string) bool { return true }, func(at location, err error) bool { return err == nil && at.isFolder() || yield(at, err) })
+	}
 }
 
-func yieldFiles(dir location, yield func(location, error) bool) (continues bool) {
+// keysBelow is [filesBelow] for the folders whose keys enters accepts. It also yields the key of each folder, after its content.
+func keysBelow(dir location, enters func(folder string) bool) iter.Seq2[location, error] {
+	return func(yield func(location, error) bool) { yieldUnlessHidden(dir, enters, yield) }
+}
+
+func yieldKeys(dir location, enters func(string) bool, yield func(location, error) bool) (continues bool) {
 	f, err := durable.OpenFile(dir.path(), os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW)
 	if err != nil {
 		return durable.IsMissing(err) || yield(dir, err)
@@ -34,18 +41,21 @@ func yieldFiles(dir location, yield func(location, error) bool) (continues bool)
 			if !e.IsDir() && !yield(child, nil) {
 				return false
 			}
-			if e.IsDir() && !yieldUnlessHidden(child, yield) {
+			if e.IsDir() && enters(child.key+"/") && !yieldUnlessHidden(child.with(child.key+"/"), enters, yield) {
 				return false
 			}
 		}
 	}
-	return err == io.EOF || durable.IsMissing(err) || yield(dir, err)
+	if err == io.EOF {
+		return !dir.isFolder() || yield(dir, nil)
+	}
+	return durable.IsMissing(err) || yield(dir, err)
 }
 
-func yieldUnlessHidden(dir location, yield func(location, error) bool) (continues bool) {
-	hidden, err := isHidden(dir.with(dir.key + "/"))
+func yieldUnlessHidden(dir location, enters func(string) bool, yield func(location, error) bool) (continues bool) {
+	hidden, err := isHidden(dir)
 	if err != nil {
 		return yield(dir, err)
 	}
-	return hidden || yieldFiles(dir, yield)
+	return hidden || yieldKeys(dir, enters, yield)
 }

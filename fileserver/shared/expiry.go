@@ -120,5 +120,5 @@ func (r *request) expireUpload(id string, cutoff time.Time) error {
 	return nil
 }
 
-// ExpireVersions implements [fileserver.Backend]. This mode has no versions.
-func (s *server) ExpireVersions(context.Context) {}
+// Sweep implements [fileserver.Backend]. This mode has no versions and no lifecycle rules.
+func (s *server) Sweep(context.Context) {}

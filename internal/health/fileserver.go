@@ -38,6 +38,12 @@ var (
 		Summary: "Their writes fail if the mount of the served directory hangs.",
 		Remedy:  "Give each bucket a state directory on its own mount, with state=DIRECTORY in the file of the file server's option --buckets.",
 	})
+	ExpiryFailing = declare(Condition{
+		Code: "expiry_failing", Component: S3Server, Severity: Warning,
+		Title:   "The S3 server cannot delete expired data",
+		Summary: "Objects, versions or uploads remain after their expiration, and take disk space.",
+		Remedy:  "Fix the cause that the S3 server has logged, such as the permissions of a folder. The next hourly sweep tries again.",
+	})
 	PartsNotRemoved = declare(Condition{
 		Code: "parts_not_removed", Component: Gateway, Severity: Warning,
 		Title:   "The file server cannot remove an unfinished upload",

@@ -77,6 +77,14 @@ var fileServerRows = []row{{
 	want:      conditions{health.PartsNotRemoved},
 	atGateway: conditions{health.PartsNotRemoved},
 }, {
+	name: "the sweep of the built-in server keeps failing",
+	cause: func(s *site) func() {
+		s.useBuiltIn()
+		return s.reportFinding("expiry_failing", "the last two sweeps have failed for the bucket scratch")
+	},
+	want:      conditions{health.ExpiryFailing},
+	atGateway: conditions{health.ExpiryFailing},
+}, {
 	name: "the object disk is nearly full",
 	cause: func(s *site) func() {
 		s.useBuiltIn()
