@@ -6,7 +6,7 @@
  */
 const topics = {
   "": "dashboard overview",
-  buckets: "files objects folders upload download share sharing links presigned public cors versioning quotas limits "
+  buckets: "files objects folders upload download share sharing links presigned public cors versioning lifecycle quotas limits "
     + "restore deleted undelete recover",
   users: "people persons identities members offboard disable passwords posix uid gid",
   applications: "apps users service accounts",

@@ -3,12 +3,14 @@
 import { mayCall } from "../api.js";
 import { element, note, problem } from "../view.js";
 import { corsSetting } from "./cors.js";
+import { lifecycleSetting } from "./lifecycle.js";
 import { publicAccessSetting } from "./publicaccess.js";
 import { versioningSetting } from "./versioning.js";
 
 /** @type {[string, (bucket: string) => HTMLElement][]} Each section with the permission to read it. */
 const settings = [
   ["s3:GetBucketVersioning", versioningSetting],
+  ["s3:GetLifecycleConfiguration", lifecycleSetting],
   ["s3:GetBucketPolicy", publicAccessSetting],
   ["s3:GetBucketCORS", corsSetting],
 ];

@@ -55,10 +55,11 @@ export async function getConfiguration(bucket, key, subresource, parameters) {
  * @param {string} key empty for the bucket itself
  * @param {string} subresource
  * @param {string} document
+ * @param {Record<string, string>} [more] headers
  */
-export async function putConfiguration(bucket, key, subresource, document) {
+export async function putConfiguration(bucket, key, subresource, document, more) {
   const body = document.replace(">", ' xmlns="http://s3.amazonaws.com/doc/2006-03-01/">');
   const sum = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(body)));
-  const headers = { "content-type": "application/xml", "x-amz-checksum-sha256": btoa(String.fromCharCode(...sum)) };
+  const headers = { ...more, "content-type": "application/xml", "x-amz-checksum-sha256": btoa(String.fromCharCode(...sum)) };
   await s3("PUT", bucket, key, { parameters: { [subresource]: flag }, headers, body });
 }
