@@ -234,7 +234,7 @@ func TestAnUploadCountsFromItsLastPart(t *testing.T) {
 	s.simple.Begin("other")
 	s.simple.Begin("tmp/stale")
 	resumed := s.simple.Begin("tmp/resumed")
-	finish := s.simple.Begin("tmp/sending").Stall(1, "part")
+	finish := s.simple.Begin("tmp/sending").Stall(1, strings.Repeat("x", 4<<20))
 	s.clock.Advance(pastAllOfThem)
 	must(t, os.Chtimes(inBucket(resumed.Key).uploads().child(resumed.ID).path(), time.Time{}, s.clock.Now())) // as a part does
 	wantLog(t, s.sweepAfter(0), `of "bucket/tmp/stale" has expired`)
