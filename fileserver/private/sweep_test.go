@@ -191,7 +191,9 @@ func TestWithVersioningAnExpirationAddsAMarker(t *testing.T) {
 			versions, markers int
 		}{{loneMarkers + oldVersions, 1, 0}, {afterOneDay, 1, 1}, {afterOneDay, 1, 1}, {loneMarkers, 1, 1}, {afterOneDay + oldVersions, 0, 1}, {loneMarkers, 0, 0}} {
 			s.setRules(rule("", step.actions))
-			s.sweepAfter(pastAllOfThem)
+			if log := s.sweepAfter(pastAllOfThem); strings.Contains(log, "failures") || strings.Contains(log, "deleted 2") {
+				t.Errorf("the folder object was due: %s", log)
+			}
 			if versions, markers := s.versions("a"); len(versions) != step.versions || len(markers) != step.markers {
 				t.Errorf("%+v: %d versions and %d markers", step, len(versions), len(markers))
 			}
