@@ -49,7 +49,7 @@ function describeRule(rule) {
     newer > 0 && `Keep the newest ${many(newer, "old version")} of each file.`,
     valueOf(rule, "ExpiredObjectDeleteMarker") === "true" && `Remove delete markers ${place} when no version remains.`,
     count("DaysAfterInitiation") > 0 && `Abort unfinished uploads ${place} after ${days("DaysAfterInitiation")}.`,
-  ].filter((sentence) => sentence !== false);
+  ].flatMap((sentence) => sentence || []);
 }
 
 /**
