@@ -62,6 +62,7 @@ func TestLifecycleRulesAreSetAndShownAsSentences(t *testing.T) {
 }
 
 func TestLifecycleRulesThatTheConsoleCannotShowStay(t *testing.T) {
+	tier.Long(t, tier.Console)
 	const tagged = `<Rule><ID>tagged</ID><Status>Enabled</Status><Filter><Tag><Key>kind</Key><Value>scratch</Value></Tag></Filter>` +
 		`<Expiration><Days>1</Days></Expiration></Rule>`
 	var mu sync.Mutex
@@ -74,6 +75,8 @@ func TestLifecycleRulesThatTheConsoleCannotShowStay(t *testing.T) {
 			stored = string(body)
 		} else if r.URL.Query().Has("lifecycle") {
 			io.WriteString(w, stored)
+		} else {
+			io.WriteString(w, "<Empty/>")
 		}
 	}))
 	t.Cleanup(server.Close)
