@@ -17,9 +17,13 @@ import { putConfiguration, text, xml } from "./xml.js";
 const transitionHeader = "x-amz-transition-default-minimum-object-size";
 
 /** Selects the elements of a rule that its sentences describe. */
-const described = "Rule > :is(ID, Status, Prefix, Filter, Expiration, NoncurrentVersionExpiration, AbortIncompleteMultipartUpload),"
-  + "Filter > Prefix, Expiration > :is(Days, ExpiredObjectDeleteMarker), AbortIncompleteMultipartUpload > DaysAfterInitiation,"
-  + "NoncurrentVersionExpiration > :is(NoncurrentDays, NewerNoncurrentVersions)";
+const described = [
+  "Rule > :is(ID, Status, Prefix, Filter, Expiration, NoncurrentVersionExpiration, AbortIncompleteMultipartUpload)",
+  "Filter > Prefix",
+  "Expiration > :is(Days, ExpiredObjectDeleteMarker)",
+  "NoncurrentVersionExpiration > :is(NoncurrentDays, NewerNoncurrentVersions)",
+  "AbortIncompleteMultipartUpload > DaysAfterInitiation",
+].join();
 
 /** The rules that the console can add. */
 const kinds = {
@@ -27,11 +31,13 @@ const kinds = {
   versions: { title: "Delete old versions", action: "NoncurrentVersionExpiration", days: "NoncurrentDays" },
 };
 
-const valueOf = (/** @type {Element} */ rule, /** @type {string} */ name) => rule.querySelector(name)?.textContent || "";
+/** @type {(rule: Element, name: string) => string} */
+const valueOf = (rule, name) => rule.querySelector(name)?.textContent || "";
 
 /** @type {(node: Element) => string} */
-const toXML = (node) =>
-  (node.children.length ? xml(node.localName, ...[...node.children].map(toXML)) : text(node.localName, node.textContent || ""));
+const toXML = (node) => (node.children.length
+  ? xml(node.localName, ...[...node.children].map(toXML))
+  : text(node.localName, node.textContent || ""));
 
 /**
  * Returns no sentences for a rule with an element that they would omit.
@@ -45,7 +51,8 @@ function describeRule(rule) {
   const days = (/** @type {string} */ name) => many(count(name), "day"), newer = count("NewerNoncurrentVersions");
   return [
     count("Days") > 0 && `Delete files ${place} after ${days("Days")}.`,
-    count("NoncurrentDays") > 0 && `Permanently delete old versions ${place} ${days("NoncurrentDays")} after their replacement.`,
+    count("NoncurrentDays") > 0
+      && `Permanently delete old versions ${place} ${days("NoncurrentDays")} after their replacement.`,
     newer > 0 && `Keep the newest ${many(newer, "old version")} of each file.`,
     valueOf(rule, "ExpiredObjectDeleteMarker") === "true" && `Remove delete markers ${place} when no version remains.`,
     count("DaysAfterInitiation") > 0 && `Abort unfinished uploads ${place} after ${days("DaysAfterInitiation")}.`,
@@ -60,7 +67,8 @@ async function readLifecycle(bucket) {
   try {
     const response = await s3("GET", bucket, "", { parameters: { lifecycle: flag } });
     const minimum = response.getResponseHeader(transitionHeader);
-    return { rules: [...parse(response.responseText).querySelectorAll("Rule")], headers: minimum ? { [transitionHeader]: minimum } : {} };
+    const rules = [...parse(response.responseText).querySelectorAll("Rule")];
+    return { rules, headers: minimum ? { [transitionHeader]: minimum } : {} };
   } catch (/** @type {any} */ error) {
     if (error.code === "NoSuchLifecycleConfiguration") return { rules: [], headers: {} };
     throw error;
@@ -73,20 +81,23 @@ async function readLifecycle(bucket) {
  * @param {Element[]} rules
  */
 async function writeRules(bucket, seen, rules) {
-  await asSeen(seen.rules.map(toXML), () => readLifecycle(bucket), (/** @type {Lifecycle} */ current) => current.rules.map(toXML));
-  if (rules.length) await putConfiguration(bucket, "", "lifecycle", xml("LifecycleConfiguration", ...rules.map(toXML)), seen.headers);
+  const textsOf = (/** @type {Lifecycle} */ lifecycle) => lifecycle.rules.map(toXML);
+  await asSeen(textsOf(seen), () => readLifecycle(bucket), textsOf);
+  const document = xml("LifecycleConfiguration", ...rules.map(toXML));
+  if (rules.length) await putConfiguration(bucket, "", "lifecycle", document, seen.headers);
   else await s3("DELETE", bucket, "", { parameters: { lifecycle: flag } });
 }
 
 /**
- * Changes the days of the enabled rules for the same folder, because the shortest would prevail. Otherwise it adds the rule.
+ * Adds a rule, or changes the days of the enabled rules for the same folder, because the shortest would prevail.
  * @param {Element[]} rules
  * @param {Element} wanted
  * @param {string} days the name of the element
  */
 function mergeRule(rules, wanted, days) {
   const merged = rules.map((rule) => /** @type {Element} */ (rule.cloneNode(true)));
-  const same = merged.filter((rule) => describeRule(rule).length && ["Status", "Prefix"].every((name) => valueOf(rule, name) === valueOf(wanted, name)))
+  const same = merged.filter((rule) => describeRule(rule).length)
+    .filter((rule) => ["Status", "Prefix"].every((name) => valueOf(rule, name) === valueOf(wanted, name)))
     .flatMap((rule) => [...rule.querySelectorAll(days)]);
   same.forEach((node) => node.replaceChildren(valueOf(wanted, days)));
   return same.length ? merged : [...rules, wanted];
@@ -123,18 +134,21 @@ const setRule = async (bucket, seen, kind, again) => dialog({
  * @param {string} bucket
  */
 export const lifecycleSetting = (bucket) => section("Lifecycle rules", async (/** @type {() => void} */ reload) => {
-  const seen = await readLifecycle(bucket), canChange = await mayCall("s3:PutLifecycleConfiguration", `arn:aws:s3:::${bucket}`);
+  const seen = await readLifecycle(bucket);
+  const canChange = await mayCall("s3:PutLifecycleConfiguration", `arn:aws:s3:::${bucket}`);
   const cells = (/** @type {Element} */ rule) => {
-    const sentences = describeRule(rule).join(" "), remove = () => writeRules(bucket, seen, seen.rules.filter((other) => other !== rule));
+    const sentences = describeRule(rule).join(" "), name = valueOf(rule, "ID") || "without an ID";
+    const remove = () => writeRules(bucket, seen, seen.rules.filter((other) => other !== rule));
     return [
       [valueOf(rule, "Status") === "Disabled" && [badge("Disabled"), " "],
-        sentences || `The console cannot show the rule ${valueOf(rule, "ID") || "without an ID"}. Use an S3 client to read or change it.`],
-      canChange && sentences && risky("Delete", "the lifecycle rule", "Its files and versions no longer expire.", remove, reload),
+        sentences || `The console cannot show the rule ${name}. Use an S3 client to read or change it.`],
+      canChange && sentences && risky("Delete", "the lifecycle rule", "It then deletes nothing more.", remove, reload),
     ];
   };
   return [
     seen.rules.length ? table(["Rule", ""], seen.rules, cells) : element("p", {}, "No lifecycle rules."),
     seen.rules.length > 0 && note("A rule stays in effect if its author loses the permission to delete."),
-    canChange && element("div", { class: "buttons" }, Object.values(kinds).map((kind) => button(kind.title, () => setRule(bucket, seen, kind, reload)))),
+    canChange && element("div", { class: "buttons" },
+      Object.values(kinds).map((kind) => button(kind.title, () => setRule(bucket, seen, kind, reload)))),
   ];
 });

@@ -60,6 +60,7 @@ export async function getConfiguration(bucket, key, subresource, parameters) {
 export async function putConfiguration(bucket, key, subresource, document, more) {
   const body = document.replace(">", ' xmlns="http://s3.amazonaws.com/doc/2006-03-01/">');
   const sum = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(body)));
-  const headers = { ...more, "content-type": "application/xml", "x-amz-checksum-sha256": btoa(String.fromCharCode(...sum)) };
+  const checksum = btoa(String.fromCharCode(...sum));
+  const headers = { ...more, "content-type": "application/xml", "x-amz-checksum-sha256": checksum };
   await s3("PUT", bucket, key, { parameters: { [subresource]: flag }, headers, body });
 }
