@@ -10,7 +10,7 @@ import { code, element, note, number } from "./view.js";
 export const asSent = (kind, document) => (kind === "bucket" ? document : escapePolicy(document));
 
 // editor makes a text area. Kind is that of the document; "identity" is what users, groups and roles have. What it
-// replaces is compared with it, and templates are documents to begin with, by their names. replay returns the change
+// replaces is compared with it, and templates are documents to begin with, by their names. replay returns the changes
 // that saving a document makes; the editor then reports which recent requests that would deny.
 export function editor(kind, text, { replaces, templates, replay, ...attributes }) {
   const lines = element("pre", { class: "lines", "aria-hidden": "true" });
@@ -23,7 +23,7 @@ export function editor(kind, text, { replaces, templates, replay, ...attributes 
     if (document !== area.value) return;
     remarks.replaceChildren(...said);
     if (!replay || document === text && replaces || remarks.querySelector(".problem")) return;
-    const report = await replayReport(replay(asSent(kind, document)));
+    const report = await replayReport(...[replay(asSent(kind, document))].flat());
     if (document === area.value) verdicts.replaceChildren(...report);
   };
   const changed = () => {

@@ -1,6 +1,7 @@
 // Who may do what with a bucket, where that comes from, and how it is taken away.
 
 import { all, list, may, might, query, v1 } from "./api.js";
+import { inSteps } from "./components/allornone.js";
 import { tellWhy } from "./components/explanation.js";
 import { replayOf } from "./components/replay.js";
 import { dialog } from "./form.js";
@@ -118,19 +119,21 @@ export function takeAway(kind, name, bucket, sources, again) {
     run: async ({ grants, out, kept }) => {
       if (!grants.length && !out.length) throw new Error("Nothing is selected.");
       const texts = await Promise.all(grants.filter(() => might(`iam:Get${noun[kind]}Policy`)).map(async ({ what }) => [what, decodeURIComponent((await query(`Get${noun[kind]}Policy`, own(what))).PolicyDocument)]));
-      if (kept.some(({ grant }) => grant)) {
-        // Deleting a grant also deletes an approved access request for the same access.
-        for (const { what } of grants) await query(`Delete${noun[kind]}Policy`, own(what)).catch((error) => error.code === "NoSuchEntity" || Promise.reject(error));
-      } else if (grants.length) {
-        await v1("DELETE", ["grants"], { parameters: { [kind]: name, bucket } });
-      }
-      for (const GroupName of out) await query("RemoveUserFromGroup", { GroupName, UserName: name });
+      // Deleting a grant also deletes an approved access request for the same access.
+      const revokeOne = ({ what }) => [`revoke ${what}`, () => query(`Delete${noun[kind]}Policy`, own(what)).catch((error) => error.code === "NoSuchEntity" || Promise.reject(error))];
+      const revokeAll = ["revoke the grants", () => v1("DELETE", ["grants"], { parameters: { [kind]: name, bucket } })];
+      await inSteps([
+        ...(!grants.length || kept.some(({ grant }) => grant) ? grants.map(revokeOne) : [revokeAll]),
+        ...out.map((GroupName) => [`remove ${name} from ${GroupName}`, () => query("RemoveUserFromGroup", { GroupName, UserName: name })]),
+      ]);
       const has = may("iam:SimulatePrincipalPolicy") && await now(kind, name, bucket), still = has && said(has.access);
       return { texts, out, told: !has ? `${name} can no longer access ${bucket}.` : still === "nothing" ? `${name} can no longer read or change anything in ${bucket}.` : `${name} can still ${still}, through ${through(has.sources || [])}.` };
     },
     undo: async ({ texts, out }) => {
-      for (const [one, text] of texts) await query(`Put${noun[kind]}Policy`, { ...own(one), PolicyDocument: text });
-      for (const GroupName of out) await query("AddUserToGroup", { GroupName, UserName: name, Expires: groups.find(({ what }) => what === GroupName).expires });
+      await inSteps([
+        ...texts.map(([one, text]) => [`restore ${one}`, () => query(`Put${noun[kind]}Policy`, { ...own(one), PolicyDocument: text })]),
+        ...out.map((GroupName) => [`add ${name} to ${GroupName}`, () => query("AddUserToGroup", { GroupName, UserName: name, Expires: groups.find(({ what }) => what === GroupName).expires })]),
+      ]);
       tell("Access is restored.");
       again();
     },

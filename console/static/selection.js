@@ -2,9 +2,10 @@
 
 import { replayOf } from "./components/replay.js";
 import { dialog } from "./form.js";
-import { button, element, number, tell } from "./view.js";
+import { button, element, listed, number, tell } from "./view.js";
 
 const fewest = 10; // records that nobody changes for good without typing how many they are
+const mostNames = 20; // in a list of a result
 
 // selection has a box for each record that is shown, and does actions to those that are chosen, shown or not. An action is not
 // offered for records that it spares alone; beside others, it says the reason and leaves them out. Before one that is final, save
@@ -43,9 +44,10 @@ export function selection(name, actions, everything, again, save) {
 }
 
 // many asks once and then does an action to each record, a few at a time, until the dialog is closed. An action of many steps asks between
-// them whether to go on. What failed is told by name.
+// them whether to go on. A failure names what was done and what was not, and a repeat with the same values does only the rest.
 const many = ({ verb, text, fields, danger, final, run, spares = () => false, last = () => false, reason, change, typed }, selected, name, again, save) => {
   const records = selected.filter((record) => !spares(record)), spared = selected.filter(spares), total = number(records.length);
+  const doneWith = new Map(); // the form's values, by record
   return dialog({
     title: `${verb}: ${total} selected`, fields, verb, danger, again, done: "Done.", typed: typed || final && records.length >= fewest && total,
     text: [some(records.map(name)), text, spared.length > 0 && `${number(spared.length)} more skipped, because ${reason}: ${some(spared.map(name))}.`,
@@ -53,20 +55,24 @@ const many = ({ verb, text, fields, danger, final, run, spares = () => false, la
       change && replayOf(records.map(change)),
       final && save && element("div", { class: "buttons" }, button("Export the selection first", () => save(records)))].filter(Boolean),
     run: async (given, progress) => {
-      const failed = [];
-      let finished = 0;
-      const going = () => progress(`${number(finished)} of ${total}`);
+      const failed = new Map(), values = JSON.stringify({ ...given, typed: undefined });
+      const finished = new Set(records.filter((record) => doneWith.get(record) === values));
+      const going = () => progress(`${number(finished.size)} of ${total}`);
       const work = async (waiting) => {
         while (waiting.length && going()) {
           const record = waiting.shift();
-          await run(record, given, going).then(() => finished++, (error) => failed.push(`${name(record)}: ${error.message}`));
+          await run(record, given, going).then(() => finished.add(record), (error) => failed.set(record, error));
         }
       };
-      for (const waiting of [records.filter((record) => !last(record)), records.filter(last)]) await Promise.all(Array.from({ length: 6 }, () => work(waiting)));
-      if (finished === records.length) return;
+      const rest = records.filter((record) => !finished.has(record));
+      for (const waiting of [rest.filter((record) => !last(record)), rest.filter(last)]) await Promise.all(Array.from({ length: 6 }, () => work(waiting)));
+      if (finished.size === records.length) return;
+      finished.forEach((record) => doneWith.set(record, values));
       again();
-      if (!going()) tell(`Stopped: ${number(finished)} of ${total} are done.`);
-      throw new Error(`${number(failed.length)} of ${total} failed. ${failed.slice(0, 3).join(" ")}`);
+      if (!going()) tell(`Stopped: ${number(finished.size)} of ${total} are done.`);
+      const reasons = [...failed].slice(0, 3).map(([record, error]) => `${name(record)}: ${error.message}`);
+      const outcome = (label, part) => part.length > 0 && `${label}: ${listed(part.map(name), mostNames)}.`;
+      throw new Error([`${number(failed.size)} of ${total} failed.`, ...reasons, outcome("Also failed", [...failed.keys()].slice(3)), outcome("Done", [...finished])].filter(Boolean).join(" "));
     },
   });
 };

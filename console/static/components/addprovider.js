@@ -4,6 +4,7 @@ import { might, query, v1, who } from "../api.js";
 import { dialog, given } from "../form.js";
 import { home } from "../oidc.js";
 import { element, go, note } from "../view.js";
+import { whole } from "./allornone.js";
 import { presets } from "./presets.js";
 
 /** @param {import("./presets.js").Preset} preset */
@@ -74,12 +75,7 @@ const createProvider = (parameters) => query("CreateOpenIDConnectProvider", para
 // allowSignIn deletes the new provider if it fails, so that the form can be sent again.
 async function allowSignIn(arn, preset, client_id, client_secret) {
   const name = preset.id === "other" ? "" : preset.name;
-  try {
-    await v1("PUT", ["identity-providers", arn, "sign-in"], {
-      body: { name, client_id, client_secret, scopes: preset.scopes || "", addresses: [home] },
-    });
-  } catch (error) {
-    await query("DeleteOpenIDConnectProvider", { OpenIDConnectProviderArn: arn }).catch(() => {});
-    throw error;
-  }
+  const body = { name, client_id, client_secret, scopes: preset.scopes || "", addresses: [home] };
+  await whole("The provider", () => v1("PUT", ["identity-providers", arn, "sign-in"], { body }),
+    () => query("DeleteOpenIDConnectProvider", { OpenIDConnectProviderArn: arn }));
 }

@@ -1,6 +1,9 @@
-// Makes several calls of one user action take effect together.
+// Actions of several calls. Each takes effect as a whole, or its error names what was done and what was not.
 
 import { listed } from "../view.js";
+
+/** @param {string} item */
+const nameOf = (item) => item.split("/").pop();
 
 /**
  * Adds items with one call each. If a call fails, it removes the items that were new, and names those that remain.
@@ -12,9 +15,10 @@ export async function allOrNone(items, { list, add, remove }) {
   if (items.length < 2) return void await Promise.all(items.map(add));
   const present = await list().catch((error) => (error.code === "AccessDenied" ? undefined : Promise.reject(error)));
   const isNew = (/** @type {string} */ item) => !!present && !present.includes(item);
+  const ordered = [...items.filter(isNew), ...items.filter((one) => !isNew(one))]; // only new ones hit a limit
   const added = [];
   try {
-    for (const item of [...items.filter(isNew), ...items.filter((one) => !isNew(one))]) { // only new ones hit a limit
+    for (const item of ordered) {
       await add(item);
       added.push(item);
     }
@@ -22,9 +26,41 @@ export async function allOrNone(items, { list, add, remove }) {
     const remaining = [];
     for (const item of added) {
       const isRemoved = isNew(item) && await remove(item).then(() => true, () => false);
-      if (!isRemoved) remaining.push(item.split("/").pop());
+      if (!isRemoved) remaining.push(nameOf(item));
     }
+    error.message = `${nameOf(ordered[added.length])}: ${error.message}`;
     error.message += remaining.length ? ` Already saved: ${listed(remaining)}.` : " Nothing was changed.";
     throw error;
   }
+}
+
+/**
+ * Completes a new record, and deletes the record again if that fails.
+ * @param {string} name
+ * @param {Function} rest
+ * @param {Function} remove
+ */
+export const whole = (name, rest, remove) => rest().catch(async (error) => {
+  await remove(name).catch(() => {
+    throw new Error(`${name} was created only in part, and could not be deleted. ${error.message}`);
+  });
+  throw error;
+});
+
+/**
+ * Runs steps that cannot be undone, and returns the result of the last.
+ * @param {[string, (previous: any) => any][]} steps each with a name such as "delete version v1"
+ */
+export async function inSteps(steps) {
+  const names = steps.map(([name]) => name);
+  let result;
+  for (const [i, [, run]] of steps.entries()) {
+    try {
+      result = await run(result);
+    } catch (/** @type {any} */ error) {
+      if (i > 0) error.message += ` Done: ${listed(names.slice(0, i))}. Not done: ${listed(names.slice(i))}.`;
+      throw error;
+    }
+  }
+  return result;
 }

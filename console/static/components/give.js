@@ -9,6 +9,7 @@ import { encode } from "../sign.js";
 import { colored } from "../syntax.js";
 import { element, go, listed, renew, tell } from "../view.js";
 import { userCreator } from "./adduser.js";
+import { inSteps } from "./allornone.js";
 import { endOf, lasting, untilWhen } from "./expiration.js";
 import { hand } from "./hand.js";
 import { describeLDAPReach, findDN } from "./ldapentry.js";
@@ -217,14 +218,13 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
     return { given, grant, to: found, told };
   };
   const undo = async ({ given, grant, to }) => {
-    for (const { access, before } of given) {
-      if (before) await v1("POST", ["grants"], {
+    await inSteps(given.map(({ access, before }) => [`undo ${access} access`, () => (before
+      ? v1("POST", ["grants"], {
         body: { ...grant, access: [access], [to.kind]: to.value, expires: before.expires || null },
-      });
-      else await v1("DELETE", ["grants"], {
+      })
+      : v1("DELETE", ["grants"], {
         parameters: { [to.kind]: to.value, bucket: grant.bucket, prefix: grant.prefix, access },
-      });
-    }
+      }))]));
     tell("Grant undone.");
     again();
   };

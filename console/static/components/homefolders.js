@@ -4,6 +4,7 @@ import { all, list, might, query, v1, who } from "../api.js";
 import { dialog } from "../form.js";
 import { encode } from "../sign.js";
 import { button, code, element, link } from "../view.js";
+import { inSteps } from "./allornone.js";
 import { pageOf } from "../storage/paths.js";
 import { checkBucket, findBucket, forget } from "./pickers.js";
 
@@ -55,7 +56,10 @@ const homeFoldersButton = (permission, fields, attach, again) => might("iam:Crea
     run: async (/** @type {Record<string, string>} */ values) => {
       forget();
       await checkBucket(values.bucket.trim());
-      return attach(await ensurePolicy(values.bucket.trim(), values.prefix.trim()), values);
+      return inSteps([
+        ["create the policy", () => ensurePolicy(values.bucket.trim(), values.prefix.trim())],
+        ["attach it", (arn) => attach(arn, values)],
+      ]);
     },
   }));
 

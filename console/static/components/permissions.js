@@ -154,19 +154,6 @@ export function attach(kind, name, policies, Expires) {
   });
 }
 
-/**
- * whole does what belongs to something new, and deletes that again if a part fails: a half was not asked for.
- * @param {string} name
- * @param {Function} rest
- * @param {Function} remove
- */
-export const whole = (name, rest, remove) => rest().catch(async (error) => {
-  await remove(name).catch(() => {
-    throw new Error(`${name} was created only in part, and could not be deleted. ${error.message}`);
-  });
-  throw error;
-});
-
 /** @param {{PolicyDocument?: string}} record */
 const textIn = ({ PolicyDocument: text }) => text && decodeURIComponent(text);
 

@@ -1,7 +1,8 @@
 // Creates and deletes roles.
 
 import { query, v1 } from "../api.js";
-import { attach, whole } from "./permissions.js";
+import { whole } from "./allornone.js";
+import { attach } from "./permissions.js";
 
 /** @param {string} name */
 export const remove = (name) => v1("DELETE", ["roles", name], { parameters: { cascade: true } });

@@ -4,6 +4,7 @@ import { might, query, v1 } from "../api.js";
 import { copier, dialog } from "../form.js";
 import { table } from "../table.js";
 import { ago, button, element, go, note, when } from "../view.js";
+import { allOrNone } from "./allornone.js";
 import { resourceOf } from "./replay.js";
 
 const maxCompared = 4e6; // pairs of lines
@@ -61,12 +62,16 @@ const observed = (access) => element("details", {}, element("summary", { class: 
  * @param {string[]} documents
  */
 async function createPolicies(name, documents) {
-  const created = [];
-  for (const [i, PolicyDocument] of documents.entries()) {
-    const PolicyName = documents.length > 1 ? `${name}-${i + 1}` : name;
-    created.push(await query("CreatePolicy", { PolicyName, PolicyDocument }));
-  }
-  go("policies", created[0].Policy.Arn);
+  const names = documents.map((_, i) => (documents.length > 1 ? `${name}-${i + 1}` : name)), arns = {};
+  await allOrNone(names, {
+    list: async () => [], // CreatePolicy rejects a name that exists
+    add: async (PolicyName) => {
+      const PolicyDocument = documents[names.indexOf(PolicyName)];
+      arns[PolicyName] = (await query("CreatePolicy", { PolicyName, PolicyDocument })).Policy.Arn;
+    },
+    remove: (PolicyName) => query("DeletePolicy", { PolicyArn: arns[PolicyName] }),
+  });
+  go("policies", arns[names[0]]);
 }
 
 /**

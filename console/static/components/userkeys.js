@@ -5,6 +5,7 @@ import { dialog, reveal, risky, toggle } from "../form.js";
 import { face } from "../icons.js";
 import { table } from "../table.js";
 import { button, code, element, lastUse, menu, named, note, renew, section, since, when } from "../view.js";
+import { inSteps } from "./allornone.js";
 import { dayOf, expiry, instant, untilWhen } from "./expiration.js";
 import { liftQuarantine, quarantine } from "./quarantine.js";
 import { keyState } from "./suspension.js";
@@ -112,15 +113,19 @@ async function createSuccessor(k, body) {
     const others = (await v1("GET", keys)).access_keys.filter((one) =>
       one.access_key_id !== k.access_key_id && !one.quarantined && !itsName({ ...one, kind: "user", user: k.user }));
     const spare = others.find((one) => !works(one)) || others.find((one) => one.fixed_expires ?? one.expires);
-    const isDeleted = spare && await dialog({
+    const isConfirmed = spare && await dialog({
       title: `Delete the access key ${spare.access_key_id}?`, verb: "Delete and rotate", danger: true,
       text: `${k.user} has the maximum number of keys. ` + (works(spare)
         ? `This key would work${untilWhen(spare.expires)} Programs that still use it stop working immediately.`
         : "This key no longer works."),
-      run: () => v1("DELETE", ["access-keys", spare.access_key_id], { parameters: { UserName: k.user } }),
+      run: () => {},
     });
-    if (!isDeleted) throw error;
-    return v1("POST", keys, { body });
+    if (!isConfirmed) throw error;
+    const id = spare.access_key_id;
+    return inSteps([
+      [`delete the key ${id}`, () => v1("DELETE", ["access-keys", id], { parameters: { UserName: k.user } })],
+      ["create a new key", () => v1("POST", keys, { body })],
+    ]);
   }
 }
 

@@ -5,11 +5,13 @@ import { finder } from "../finder.js";
 import { dialog } from "../form.js";
 import { face } from "../icons.js";
 import { button, go, head, link, listed, menu, named, note, renew, section, since, tabs, title, when } from "../view.js";
+import { allOrNone, whole } from "../components/allornone.js";
 import { buckets } from "../components/bucketaccess.js";
 import { changesTab } from "../components/changes.js";
+import { already, ending, ends } from "../components/expiration.js";
 import { give } from "../components/give.js";
 import { groupHomeFolders } from "../components/homefolders.js";
-import { asPolicies, attach, permissions, policiesField, whole } from "../components/permissions.js";
+import { asPolicies, attach, permissions, policiesField } from "../components/permissions.js";
 import { revoking } from "../components/revocation.js";
 import { groupMappings } from "../components/ssomappings.js";
 
@@ -80,10 +82,21 @@ const members = (GroupName, removeAll) => section("Members", async () => finder(
     run: ({ UserName }) => query("RemoveUserFromGroup", { GroupName, UserName }),
   }],
   empty: "No members yet.",
-}), (again) => might("iam:AddUserToGroup") && button("Add members", () => dialog({
-  title: `Add users to ${GroupName}`, verb: "Add", again, done: "Added.",
-  fields: [usersField()],
-  run: async ({ users }) => {
-    for (const UserName of Array.isArray(users) ? users : users.trim().split(/\s+/)) await query("AddUserToGroup", { GroupName, UserName });
-  },
-})), () => removeAll);
+}), (again) => might("iam:AddUserToGroup") && button("Add members", () => addMembers(GroupName, again)), () => removeAll);
+
+function addMembers(GroupName, again) {
+  const { confirmed } = ends(), readMembers = () => each("GetGroup", "Users", { GroupName });
+  return dialog({
+    title: `Add users to ${GroupName}`, verb: "Add", again, done: "Added.", fields: [usersField(), ending],
+    run: async ({ users, expires }) => {
+      const names = Array.isArray(users) ? users : users.trim().split(/\s+/);
+      const asTyped = ({ UserName }) => names.find((name) => name.toLowerCase() === UserName.toLowerCase());
+      const Expires = await confirmed(expires, async () => (await already(readMembers())).filter(asTyped).map((u) => [u.UserName, u.Expires]));
+      await allOrNone(names, {
+        list: async () => (await all(readMembers())).map(asTyped),
+        add: (UserName) => query("AddUserToGroup", { GroupName, UserName, Expires }),
+        remove: (UserName) => query("RemoveUserFromGroup", { GroupName, UserName }),
+      });
+    },
+  });
+}

@@ -7,6 +7,7 @@ import { face } from "../icons.js";
 import { table } from "../table.js";
 import { policyView } from "../syntax.js";
 import { badge, button, code, element, facts, go, head, link, many, menu, named, note, number, renew, section, tabs, title, when } from "../view.js";
+import { inSteps } from "../components/allornone.js";
 import { changesTab } from "../components/changes.js";
 import { documentField, laidOut } from "../components/permissions.js";
 import { revoking } from "../components/revocation.js";
@@ -49,7 +50,11 @@ const create = () => [title("Create a policy"), element("section", { class: "wid
 const edit = (PolicyArn) => [title(`Edit ${nameOf(PolicyArn)}`), section("Document", async () => {
   const { Policy } = await query("GetPolicy", { PolicyArn }), document = await textOf(PolicyArn, Policy.DefaultVersionId);
   const affected = Number(Policy.AttachmentCount) + Number(Policy.PermissionsBoundaryUsageCount || 0);
-  const replay = (PolicyDocument) => ({ action: "CreatePolicyVersion", parameters: { PolicyArn, PolicyDocument, SetAsDefault: "true" } });
+  const spare = await findSpareVersion(PolicyArn).catch(() => undefined); // the replay then reports the limit
+  const replay = (PolicyDocument) => [
+    spare && { action: "DeletePolicyVersion", parameters: { PolicyArn, VersionId: spare.VersionId } },
+    { action: "CreatePolicyVersion", parameters: { PolicyArn, PolicyDocument, SetAsDefault: "true" } },
+  ].filter(Boolean);
   return [note("The new version applies immediately to ", link(many(affected, "holder"), "policies", PolicyArn, "holders"), "."), form({
     fields: [{ ...documentField(document, document), replay }], verb: "Save", tools: button("Cancel", () => go("policies", PolicyArn)),
     run: async ({ policyDocument }) => {
@@ -59,25 +64,30 @@ const edit = (PolicyArn) => [title(`Edit ${nameOf(PolicyArn)}`), section("Docume
       };
       await save().catch(async (error) => {
         const isFull = error.code === "LimitExceeded" && /version/i.test(error.message);
-        if (!isFull || !await deleteOldestVersion(PolicyArn)) throw error;
-        await save();
+        const oldest = isFull && await findSpareVersion(PolicyArn);
+        if (!oldest || !await confirmDeletion(oldest)) throw error;
+        const { VersionId } = oldest;
+        await inSteps([[`delete version ${VersionId}`, () => query("DeletePolicyVersion", { PolicyArn, VersionId })], ["save the new version", save]]);
       });
       go("policies", PolicyArn);
     },
   })];
 })];
 
-// deleteOldestVersion offers to make room for a new version, and reports whether it did.
-async function deleteOldestVersion(PolicyArn) {
-  if (!might("iam:DeletePolicyVersion") || !might("iam:ListPolicyVersions")) return false;
+const maxVersions = 5;
+
+// findSpareVersion returns the version to delete before a new one fits, if the policy is full and the caller is allowed to delete it.
+async function findSpareVersion(PolicyArn) {
+  if (!might("iam:DeletePolicyVersion") || !might("iam:ListPolicyVersions")) return undefined;
   const kept = await all(each("ListPolicyVersions", "Versions", { PolicyArn }));
-  const [{ VersionId, CreateDate }] = kept.filter((v) => v.IsDefaultVersion !== "true").sort((a, b) => a.VersionId.slice(1) - b.VersionId.slice(1));
-  return !!await dialog({
-    title: `Delete version ${VersionId}?`, verb: "Delete and save", danger: true,
-    text: element("p", {}, `The policy has the maximum of ${kept.length} versions. The oldest that is not in use is from `, when(CreateDate), "."),
-    run: () => query("DeletePolicyVersion", { PolicyArn, VersionId }),
-  });
+  if (kept.length < maxVersions) return undefined;
+  return kept.filter((v) => v.IsDefaultVersion !== "true").sort((a, b) => a.VersionId.slice(1) - b.VersionId.slice(1))[0];
 }
+
+const confirmDeletion = ({ VersionId, CreateDate }) => dialog({
+  title: `Delete version ${VersionId}?`, verb: "Delete and save", danger: true, run: () => {},
+  text: element("p", {}, `The policy has the maximum of ${maxVersions} versions. The oldest that is not in use is from `, when(CreateDate), "."),
+});
 
 const nameOf = (arn) => arn.split("/").pop();
 const textOf = async (PolicyArn, VersionId) =>
