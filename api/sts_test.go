@@ -423,6 +423,18 @@ func TestNoSessionOutlivesItsKey(t *testing.T) {
 	}
 }
 
+func TestASessionNamesOnlyTheAccountOfAnotherTenantsUser(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	const account = "111111111111"
+	marie := w.tenant("marie", allow("sts:AssumeRole", "*"))
+	w.must(marie, "AssumeRole", "RoleArn", w.roleFor("shared", "arn:aws:iam::"+account+":root", ""), "RoleSessionName", "job")
+	got := w.json(w.root, "GET", "/v1/sessions?role=shared", "").body
+	if !strings.Contains(got, `"assumed_by":"`+account+`"`) || strings.Contains(got, "marie") {
+		t.Errorf("the sessions of the role: %s", got)
+	}
+}
+
 func TestSessionsAreListedAndRevoked(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -442,6 +454,9 @@ func TestSessionsAreListedAndRevoked(t *testing.T) {
 	}
 	if got := ids("/v1/sessions?role=role"); !slices.Equal(got, []string{third.id}) {
 		t.Errorf("sessions of the role: %q", got)
+	}
+	if got := w.json(w.root, "GET", "/v1/sessions?role=role", "").body; !strings.Contains(got, `"assumed_by":"`+arnOf+`alice"`) {
+		t.Errorf("the list does not name who assumed the role: %s", got)
 	}
 	w.want(w.json(w.root, "GET", "/v1/sessions?MaxItems=0", ""), 400, "ValidationError")
 	w.want(w.json(w.root, "GET", "/v1/sessions?users=alice", ""), 400, "InvalidQueryParameter")

@@ -11,6 +11,8 @@ type FoundUser struct {
 	v1.User
 	Groups   []string `json:"groups,omitempty"`
 	LastUsed string   `json:"last_used,omitempty"`
+
+	DisabledAs string `json:"disabled_as,omitempty"` // as in [v1.WholeUser]
 }
 
 // mapSlice returns the result of a function for each item.
@@ -27,7 +29,7 @@ func mapSlice[A, B any](all []A, to func(*A) B) []B {
 func (c *Client) FindUsers(ctx context.Context, text string) ([]FoundUser, error) {
 	return listPages(ctx, c, v1.ListUsers, func(answer *v1.Users) []FoundUser {
 		return mapSlice(answer.Users, func(u *v1.UserSummary) FoundUser {
-			return FoundUser{v1.User{Name: u.Name, ARN: u.ARN, ID: string(u.ID), Path: u.Path, Created: u.Created, Status: u.Status}, u.Groups, u.LastUsed}
+			return FoundUser{v1.User{Name: u.Name, ARN: u.ARN, ID: string(u.ID), Path: u.Path, Created: u.Created, Status: u.Status}, u.Groups, u.LastUsed, u.DisabledAs}
 		})
 	}, v1.Search.Is(text))
 }

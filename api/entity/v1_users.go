@@ -72,6 +72,7 @@ func summarizeUsers(c *call.Call, reach func(*iam.User) []string) (*v1.Users, er
 			summarize(c, &x, u)
 			x.Buckets = reach(u)
 			x.Suspension = DescribeSuspension(u)
+			x.DisabledAs = u.DisabledAs
 		}
 		answer.Users = append(answer.Users, x)
 	}

@@ -33,6 +33,9 @@ type IssuedSession struct {
 	Issuer         iam.AccessKeyID `json:"issuer"`
 	Issued         string          `json:"issued"`
 	Expires        string          `json:"expires"`
+	// AssumedBy is who started the session of a role: an ARN, only the ID of another account, or the subject of a token or the DN of
+	// an LDAP user. It is empty if that is not recorded.
+	AssumedBy string `json:"assumed_by,omitempty"`
 }
 
 // Sessions is a page of sessions.

@@ -179,6 +179,7 @@ var inheritanceRules = []struct {
 		m.setStatus(m.userIn("sso"), "Inactive")
 		m.wantReads(false, key, assumed)
 		m.wantText(m.v1(m.admin, "GET /v1/users/ann", "").text("disabled_as"), m.userIn("sso"))
+		m.wantText(m.v1(m.admin, "GET /v1/users", "").text("disabled_as"), m.userIn("sso"))
 		m.setStatus(m.userIn("sso"), "Active")
 		m.wantReads(true, key)
 		m.wantReads(false, assumed)
