@@ -259,7 +259,7 @@ export async function signIn(id, secret, way, start = assume) {
     if (["SignatureDoesNotMatch", "InvalidClientTokenId"].includes(error.code) && error.reason !== "AccountDisabled") {
       const other = ways.directory ? " To use your LDAP password, choose that sign-in method." : "";
       const key = isKey(id) ? "" : " If you received an access key with your secret key, enter the access key instead of your user name.";
-      throw new Refusal(error.code, "The access key or the secret key is wrong, or the key is disabled." + key + other);
+      throw new Refusal(error.code, "The access key or the secret key is wrong, or the key is disabled or has expired." + key + other);
     }
     if (error.code !== "AccessDenied" || start !== assume) throw error;
     // The store gives this key no sessions. It signs by itself then, until the page is left.

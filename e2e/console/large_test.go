@@ -20,7 +20,7 @@ func TestALargeStoreIsSearched(t *testing.T) {
 	s.doorward(t, "import", "csv", s.file(t, list), "--yes")
 	b := open(t, s.Endpoint)
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)
-	b.see("2,500 users have no access yet")
+	b.see("2,500 users have no policy yet")
 	b.visit("#/users")
 	b.see("user-0000")
 	b.run(`performance.clearResourceTimings(); await fill("Search by name", "ER-249")`)

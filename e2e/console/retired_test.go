@@ -12,6 +12,11 @@ func TestTheConsoleEndsAccessAndSaysSo(t *testing.T) {
 	b.part("an administrator rotates her own secret key, sees it, and stays signed in", func(t *testing.T) {
 		b.visit("#/users/boss")
 		b.press("Rotate the secret key")
+		b.fill("Current secret key", "wrong")
+		b.press("Rotate")
+		b.see("The secret key is wrong.")
+		n.asUser("boss").has(t, "user/boss", "whoami")
+		b.fill("Current secret key", password)
 		b.press("Rotate")
 		b.revealed(n.store).has(t, "user/boss", "whoami")
 		b.press("I have saved it")

@@ -3,7 +3,7 @@
 import { who } from "../api.js";
 import { clients, copier, dialog } from "../form.js";
 import { home } from "../oidc.js";
-import { code, element, facts } from "../view.js";
+import { code, element, facts, note } from "../view.js";
 
 /**
  * hand shows the credentials of a person as one short message, and those of an application with the address of the S3
@@ -29,6 +29,7 @@ export function hand({ name, kind, access_key_id: id, secret_access_key: secret,
       element("div", { class: "message" },
         facts(Object.fromEntries(Object.entries(rows).map(([what, value]) => [what, code(value)]))),
         copier(message, "Copy all")),
+      person && note(`To change the secret key, ${name} needs the policy `, code("IAMUserChangePassword"), "."),
       clients(id, secret, path),
     ],
   });

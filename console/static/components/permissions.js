@@ -9,6 +9,7 @@ import { button, element, link, note, section, when } from "../view.js";
 import { allOrNone } from "./allornone.js";
 import { already, ending, ends } from "./expiration.js";
 import { revoking } from "./revocation.js";
+import { undoHint } from "./undohint.js";
 
 const example = JSON.stringify({
   Version: "2012-10-17",
@@ -25,7 +26,17 @@ const example = JSON.stringify({
  * laidOut is a document as people read it, also if it was saved on a single line.
  * @param {string} text
  */
-export const laidOut = (text) => (text.trim().includes("\n") ? text : JSON.stringify(JSON.parse(text), null, 2));
+export const laidOut = (text) =>
+  (text.trim().includes("\n") ? unescapePolicy(text) : JSON.stringify(JSON.parse(text), null, 2));
+
+/**
+ * Reverses escapePolicy, except for characters that are invisible.
+ * @param {string} text
+ */
+const unescapePolicy = (text) => text.replace(/\\\\|(?:\\u(?!00)[\da-fA-F]{4})+/g, (escapes) => {
+  const characters = JSON.parse(`"${escapes}"`);
+  return /[\\\p{C}\p{Z}\p{DI}]/u.test(characters) ? escapes : characters;
+});
 
 /**
  * documentField takes a policy. What it replaces is compared with it.
@@ -39,8 +50,12 @@ export const documentField = (text = example, replaces = undefined) =>
 export const policiesField = {
   name: "policies",
   label: "Policies",
-  choices: async (search, most) => (await all(list(["policies"], "policies", { search, MaxItems: most }), most))
-    .map((p) => [p.arn, p.policy, p.description]),
+  choices: async (search, most) => {
+    const found = await all(list(["policies"], "policies", { search, MaxItems: most }), most);
+    const hasNamesake = (p) => found.some((other) => other !== p && other.policy === p.policy);
+    const kindOf = (p) => (p.builtin ? "built in" : "custom");
+    return found.map((p) => [p.arn, hasNamesake(p) ? `${p.policy} (${kindOf(p)})` : p.policy, p.description]);
+  },
 };
 
 /**
@@ -92,7 +107,7 @@ export const effective = (kind, name) => section("Permissions", async () => {
 });
 
 /** hidden is the placeholder for content that the user is not allowed to see. */
-const hidden = () => note("You are not allowed to see this.");
+export const hidden = () => note("You are not allowed to see this.");
 
 const loss = "Permissions that only this policy grants are revoked immediately.";
 
@@ -221,7 +236,7 @@ const inline = (kind, name, whose, own) => {
           { action: `Delete${kind}Policy`, parameters: { ...whose, PolicyName } },
           "Delete",
           PolicyName,
-          loss + " You can undo this under Logs, Changes.",
+          `${loss} ${undoHint()}`,
           () => query(`Delete${kind}Policy`, { ...whose, PolicyName }),
           again,
         )],

@@ -5,6 +5,7 @@ import { dialog, reveal, risky, toggle } from "../form.js";
 import { table } from "../table.js";
 import { button, code, section, state, when } from "../view.js";
 import { closed } from "./serviceaccounts.js";
+import { undoHint } from "./undohint.js";
 
 export const rootKeys = () => closed(
   "Access keys",
@@ -27,7 +28,7 @@ const keysBy = (by) => section("Access keys", async (again) => {
       risky(
         "Delete",
         AccessKeyId,
-        "The key and its sessions stop working immediately. You can undo this under Logs, Changes.",
+        "The key and its sessions stop working immediately. " + undoHint(by),
         () => v1("DELETE", ["access-keys", AccessKeyId], { by }),
         again,
       ),

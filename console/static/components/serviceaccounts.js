@@ -3,15 +3,17 @@
 import { list, v1, who } from "../api.js";
 import { finder } from "../finder.js";
 import { dialog, reveal, risky, toggle, wrong } from "../form.js";
+import { asFolder, strong } from "../sentence.js";
 import { credentials } from "../sign.js";
 import { policyView } from "../syntax.js";
 import { badge, button, code, element, lastUse, note, section, since, when } from "../view.js";
 import { expiry, instant, keyExpiry } from "./expiration.js";
 import { levels, policyOf } from "./give.js";
 import { documentField, laidOut } from "./permissions.js";
-import { findBucket } from "./pickers.js";
+import { checkBucket, describeBucketDoubt, findBucket } from "./pickers.js";
 import { liftQuarantine } from "./quarantine.js";
 import { keyState } from "./suspension.js";
+import { undoHint } from "./undohint.js";
 
 /** People of a directory or an identity provider have no secret key: their session manages them. */
 export const serviceAccounts = () => (who.service_accounts ? accountsOf() : closed("Service accounts",
@@ -29,7 +31,9 @@ export const serviceAccounts = () => (who.service_accounts ? accountsOf() : clos
 export const closed = (heading, text, prove, show) => {
   const open = async () => {
     const by = await unlock(heading, prove);
-    if (by) made.replaceWith(show(by));
+    if (!by) return;
+    const shown = Object.assign(show(by), { lock: () => shown.replaceWith(made) }); // see staySignedIn
+    made.replaceWith(shown);
   };
   const made = element("section", {},
     element("h2", {}, heading),
@@ -70,10 +74,7 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
     text: "An access key for one application. It has at most the permissions of its user.",
     fields: [
       { name: "description", label: "Description", placeholder: "nightly backup" },
-      {
-        name: "bucket", label: "Bucket", placeholder: "All buckets of the user", find: findBucket,
-        "data-first": "true",
-      },
+      { name: "bucket", label: "Bucket", placeholder: "All buckets of the user", find: findBucket },
       { name: "access", label: "Permissions", tiles: levels },
       { name: "prefix", label: "Folder", placeholder: "The whole bucket" },
       expiry,
@@ -86,7 +87,11 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
         hint: "Instead of a bucket. A request must be allowed by this policy and by the user's policies.",
       },
     ],
+    request: (values) => ({ ...values, bucket: values.bucket.trim(), prefix: asFolder(values.prefix) }),
+    sentence: describeLimit,
     run: async ({ description, expires, policyDocument, bucket, prefix, access }) => {
+      if (prefix && !bucket) throw wrong("bucket", "Choose the bucket of this folder.");
+      if (bucket) await checkBucket(bucket);
       if (bucket && policyDocument) throw wrong("bucket", "Choose a bucket or write a policy, but not both.");
       const { problem = "", path = "", document = "" } = bucket ? await policyOf({ bucket, prefix, access }) : {};
       if (problem) throw wrong(/folder|prefix/i.test(problem) ? "prefix" : "bucket", problem);
@@ -128,13 +133,14 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
         button("Rotate", () => make({
           title: `Rotate the secret key of ${id}?`,
           text: "The old secret key stops working immediately.",
+          verb: "Rotate",
           again,
           run: () => v1("POST", [...path, "rotate"], { by }),
         })),
         risky(
           "Delete",
           `the service account ${id}`,
-          "The application loses access immediately. You can undo this under Logs, Changes.",
+          "The application loses access immediately. " + undoHint(by),
           () => v1("DELETE", path, { by }),
           again,
         ),
@@ -158,6 +164,14 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
   ),
   create];
 });
+
+/** @param {{bucket: string, prefix: string, policyDocument: string}} request */
+async function describeLimit({ bucket, prefix, policyDocument }) {
+  if (!bucket && policyDocument) return "The key will be limited by the policy.";
+  if (!bucket) return "Without a bucket, the key will have all permissions of its user.";
+  const place = prefix ? `${bucket}/${prefix}` : bucket;
+  return ["The key will be limited to ", strong(place), ".", await describeBucketDoubt(bucket)];
+}
 
 /**
  * describePolicy marks a restricted service account, and opens its policy if the caller can see it.

@@ -3,7 +3,7 @@
 import { list, might, v1, who } from "../api.js";
 import { finder } from "../finder.js";
 import { risky } from "../form.js";
-import { code, note, section, when } from "../view.js";
+import { code, element, link, note, section, when } from "../view.js";
 
 /**
  * A session in the role of another account can be revoked only together with the user's other sessions.
@@ -13,6 +13,12 @@ const isInAccount = ({ parent }) => parent.split(":")[4] === who.account;
 
 /** @param {Record<string, any>} s */
 const roleOf = (s) => note(`Role ${isInAccount(s) ? s.parent.split("/").pop() : s.parent}`);
+
+/** @param {{assumed_by?: string}} session */
+function assumerOf({ assumed_by: by = "Not recorded" }) {
+  const [, name] = /^arn:aws:iam::\d+:user\/(?:.*\/)?(.+)/.exec(by) || [];
+  return name ? link(name, "users", name) : element("bdi", {}, /^\d{12}$/.test(by) ? `Account ${by}` : by);
+}
 
 /**
  * sessions are those of whose, such as { user: "alice" }.
@@ -24,14 +30,15 @@ export const sessions = (whose) => section("Sessions", async (again) => {
     return note("No sessions. A session is a set of temporary credentials, such as a console sign-in.");
   }
   return finder({
-    key: "session", label: "Search sessions", titles: ["Session", "Name", "Created", "Expires", ""],
+    key: "session", label: "Search sessions",
+    titles: ["Session", "Name", ...(whose.role ? ["Assumed by"] : []), "Created", "Expires", ""],
     records: (asked) => list(["sessions"], "sessions", { ...whose, ...asked }),
     stored: true,
     name: (s) => s.access_key_id,
     empty: "None.",
     cells: (s) => [
       code(s.access_key_id), [s.name || s.kind, whose.user && s.kind === "role" && roleOf(s)],
-      when(s.issued), when(s.expires),
+      ...(whose.role ? [assumerOf(s)] : []), when(s.issued), when(s.expires),
       might("doorward:RevokeSessions") && isInAccount(s) && risky(
         "Revoke",
         `the session ${s.access_key_id}`,

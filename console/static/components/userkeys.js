@@ -8,7 +8,9 @@ import { button, code, element, lastUse, menu, named, note, renew, section, sinc
 import { inSteps } from "./allornone.js";
 import { dayOf, expiry, instant, untilWhen } from "./expiration.js";
 import { liftQuarantine, quarantine } from "./quarantine.js";
+import { ownExpiration } from "./secretkey.js";
 import { keyState } from "./suspension.js";
+import { undoHint } from "./undohint.js";
 import { newSecret } from "./users.js";
 
 /**
@@ -66,7 +68,7 @@ export const userKeys = (name) => section("Access keys", async (again) => {
           might("iam:DeleteAccessKey") && risky(
             "Delete",
             `the access key ${id}`,
-            "The key and its sessions stop working immediately. You can undo this under Logs, Changes.",
+            "The key and its sessions stop working immediately. " + undoHint(),
             () => v1("DELETE", ["access-keys", id], { parameters: { UserName: name } }),
             again,
           ))),
@@ -112,7 +114,7 @@ async function createSuccessor(k, body) {
     if (error.code !== "LimitExceeded" || !might("iam:DeleteAccessKey") || !might("iam:ListAccessKeys")) throw error;
     const others = (await v1("GET", keys)).access_keys.filter((one) =>
       one.access_key_id !== k.access_key_id && !one.quarantined && !itsName({ ...one, kind: "user", user: k.user }));
-    const spare = others.find((one) => !works(one)) || others.find((one) => one.fixed_expires ?? one.expires);
+    const spare = others.find((one) => !works(one)) || others.find(ownExpiration);
     const isConfirmed = spare && await dialog({
       title: `Delete the access key ${spare.access_key_id}?`, verb: "Delete and rotate", danger: true,
       text: `${k.user} has the maximum number of keys. ` + (works(spare)
@@ -139,7 +141,7 @@ const works = (k) => k.status === "Active" && !(Date.parse(k.expires) < Date.now
  */
 async function rotate(k) {
   const isExpired = Date.parse(k.expires) < Date.now(), over = !works(k);
-  const own = k.fixed_expires ?? k.expires;
+  const own = ownExpiration(k);
   const latest = k.expires ? dayOf(k.expires) : expiry.max;
   const week = dayOf(Date.now() + 7 * 864e5);
   const made = await dialog({
@@ -148,7 +150,8 @@ async function rotate(k) {
       + (over
         ? isExpired ? "The old key has expired and stays expired." : "The old key does not work, and stays disabled."
         : "The old key keeps working for a grace period, so that you can update the application. "
-          + "If the old key may have leaked, quarantine it."),
+          + "If the old key may have leaked, quarantine it.")
+      + (itsName(k) && !over ? ` Console sign-in as ${k.access_key_id} also ends with the old key.` : ""),
     fields: [
       ...(over
         ? []

@@ -1,13 +1,17 @@
 // What is done to users, one or many.
 
-import { all, each, might, query, v1 } from "../api.js";
+import { all, each, might, query, v1, who } from "../api.js";
 import { asSeen, dialog, reveal } from "../form.js";
+import { credentials } from "../sign.js";
 import { button, listed } from "../view.js";
 import { allOrNone } from "./allornone.js";
 import { expiry, instant, untilWhen } from "./expiration.js";
 import { attach, policiesField } from "./permissions.js";
 import { groupsField } from "./pickers.js";
-import { generated, replaced, secretKey, staySignedIn } from "./secretkey.js";
+import {
+  currentSecret, findPasswordKey, generated, ownExpiration, replaced, secretKey, staySignedIn,
+} from "./secretkey.js";
+import { undoHint } from "./undohint.js";
 
 /** @param {{uid?: number | string, gid?: number | string}} record */
 export const idsOf = ({ uid, gid }) => {
@@ -61,8 +65,8 @@ export const removeOne = (name) => remove(name).catch(async (error) => {
   return answer;
 });
 
-const everythingGoes = "All access keys, service accounts, sessions and inline policies are also deleted. "
-  + "You can undo this under Logs, Changes.";
+export const everythingGoes = () =>
+  `All access keys, service accounts, links, sessions and inline policies are also deleted. ${undoHint()}`;
 
 /** @param {string} status */
 export const setStatus = (status) => ({ name }) => v1("PATCH", path(name), { body: { status } });
@@ -94,7 +98,7 @@ export const bulk = () => [
     run: setStatus("Inactive"),
   },
   {
-    verb: "Delete", needs: "iam:DeleteUser", text: everythingGoes, danger: true, final: true,
+    verb: "Delete", needs: "iam:DeleteUser", text: everythingGoes(), danger: true, final: true,
     run: (u) => remove(u.name),
   },
 ];
@@ -125,17 +129,17 @@ export const more = (u, again) => [
  * @param {string} name
  */
 async function findObstacles(name) {
-  if (!might("iam:GetUser") || !might("iam:ListAccessKeys")) return {};
-  const [user, { access_keys: keys }] = await Promise.all([
-    v1("GET", path(name)), v1("GET", [...path(name), "access-keys"]),
-  ]).catch(() => [{}, { access_keys: [] }]);
-  const key = keys.find((one) => one.access_key_id === user.access_key_id) || {};
+  const user = might("iam:GetUser") ? await v1("GET", path(name)).catch(() => ({})) : {};
+  const key = await findPasswordKey(name, user.access_key_id ?? (isCaller(name) && who.secret_key_id));
   return {
     isUserDisabled: user.status === "Inactive",
     isDisabled: key.status === "Inactive" && !key.quarantined,
-    isExpired: Date.parse(key.fixed_expires ?? key.expires) < Date.now(),
+    expiration: ownExpiration(key),
   };
 }
+
+/** @param {string} name */
+const isCaller = (name) => !who.session.account && who.user?.toLowerCase() === name.toLowerCase();
 
 /**
  * newSecret sets what a user signs in with. Gently replaces the old one by an access key instead, and lets it work for
@@ -150,41 +154,51 @@ export async function newSecret({ name, secret_key: old }, again, gently) {
     () => { instead.closest("dialog").close(); return gently(); },
     "inline",
   );
-  const { isUserDisabled, isDisabled, isExpired } = await findObstacles(name), mayRepair = might("iam:UpdateAccessKey");
+  const { isUserDisabled, isDisabled, expiration } = await findObstacles(name);
+  const isExpired = Date.parse(expiration) < Date.now(), mayRepair = might("iam:UpdateAccessKey");
+  const isOwn = old && isCaller(name) && who.kind === "user";
   const sentence = ({ repair }) => {
     const reasons = [
       isUserDisabled && "the user is disabled",
       isDisabled && !repair.status && "the key is disabled",
       isExpired && !repair.expires && "the key has expired",
     ].filter(Boolean);
+    const end = repair.expires === undefined ? expiration : repair.expires;
     return reasons.length
       ? `${name} will not be able to sign in, because ${listed(reasons)}.`
-      : `${name} will be able to sign in${repair.expires ? untilWhen(repair.expires) : "."}`;
+      : `${name} will be able to sign in${end ? untilWhen(end) : "."}`;
   };
   const made = await dialog({
     title: `${old ? "Rotate" : "Set"} the secret key of ${name}`,
     text: old && replaced(instead),
     fields: [
+      isOwn && { ...currentSecret, hint: `The secret key of ${who.name}, with which you signed in.` },
       secretKey,
       isDisabled && mayRepair && { name: "enable", boxes: [["yes", "Enable the key"]] },
       isExpired && mayRepair && { ...expiry, label: "New expiration", hint: "The key works again until this day." },
+      expiration && !isExpired && mayRepair && { name: "forever", boxes: [["yes", "Remove the expiration"]] },
     ].filter(Boolean),
-    request: ({ secretKey: typed, enable = [], expires }) => ({
-      secretKey: typed,
-      repair: { ...enable.length > 0 && { status: "Active" }, ...expires && { expires: instant(expires) } },
+    request: ({ enable = [], forever = [], expires, ...secrets }) => ({
+      ...secrets,
+      repair: {
+        ...enable.length > 0 && { status: "Active" },
+        ...(expires || forever.length > 0) && { expires: instant(expires) },
+      },
     }),
-    sentence: isUserDisabled || isDisabled || isExpired ? sentence : undefined,
+    sentence: isUserDisabled || isDisabled || expiration ? sentence : undefined,
     verb: old ? "Rotate" : "Save",
     again,
     done: "Saved.",
     run: async (given) => {
+      if (isOwn) await v1("GET", ["caller"], { by: await credentials(who.name, given.oldPassword) });
       const secret = given.secretKey || generated();
       const { access_key_id } = await v1("PUT", [...path(name), "secret-key"], { body: { secret_key: secret } });
-      if (Object.keys(given.repair).length) {
-        await v1("PATCH", [...path(name), "access-keys", access_key_id], { body: given.repair });
-      }
       await staySignedIn(access_key_id, secret);
-      return { access_key_id, secret_access_key: !given.secretKey && secret };
+      // The new secret key is shown also if the rest fails.
+      const about = Object.keys(given.repair).length > 0
+        && await v1("PATCH", [...path(name), "access-keys", access_key_id], { body: given.repair }).then(
+          () => "", ({ message }) => `The status and the expiration of the key are unchanged: ${message}`);
+      return { access_key_id, secret_access_key: !given.secretKey && secret, about, told: about };
     },
   });
   if (made?.secret_access_key) await reveal(`The secret key of ${name}`, made);

@@ -1,6 +1,6 @@
 // What everybody sees of themselves: what they may open, and their own credentials.
 
-import { may, mayAsk, might, v1, who } from "../api.js";
+import { may, mayAsk, mayCall, v1, who } from "../api.js";
 import { clients } from "../form.js";
 import { face } from "../icons.js";
 import { button, code, element, facts, head, note, section } from "../view.js";
@@ -23,10 +23,18 @@ const permitted = (action, make) => {
   return place;
 };
 
+// changeButton queries the store, because the caller's permissions are otherwise read only at sign-in.
+function changeButton() {
+  const place = element("div");
+  const show = (isAllowed) => place.replaceWith(isAllowed ? button("Change secret key", change) : note("To change your secret key, you need the policy ", code("IAMUserChangePassword"), "."));
+  mayCall("iam:ChangePassword", who.arn).then(show, () => show(true));
+  return place;
+}
+
 export const account = () => {
   const root = who.arn.endsWith(":root"), name = who.user || (root ? "Root user" : who.name);
   return [
-    head(undefined, face(name, root ? "root" : "user"), "My access", name, who.secret_key_id && might("iam:ChangePassword") && button("Change secret key", change)),
+    head(undefined, face(name, root ? "root" : "user"), "My access", name, who.secret_key_id && changeButton()),
     ownHomeFolders(),
     buckets("Your buckets"),
     mayShare() && links(),

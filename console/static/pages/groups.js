@@ -14,6 +14,7 @@ import { groupHomeFolders } from "../components/homefolders.js";
 import { asPolicies, attach, permissions, policiesField } from "../components/permissions.js";
 import { revoking } from "../components/revocation.js";
 import { groupMappings } from "../components/ssomappings.js";
+import { undoHint } from "../components/undohint.js";
 
 // usersField chooses users who can be in groups. Whoever may not list them names them.
 const usersField = () => (may("iam:ListUsers") ? {
@@ -23,14 +24,14 @@ const usersField = () => (may("iam:ListUsers") ? {
 
 const remove = (name) => v1("DELETE", ["groups", name], { parameters: { cascade: true } });
 const removal = (GroupName) => ({ action: "DELETE /v1/groups/{name}", parameters: { GroupName, cascade: "true" } });
-const loss = "The members immediately lose the permissions that only this group grants. You can undo this under Logs, Changes.";
+const loss = () => "The members immediately lose the permissions that only this group grants. " + undoHint();
 
 export const groups = () => [
   title("Users and apps", might("iam:CreateGroup") && button("Create a group", create, "main", "plus")),
   finder({
     titles: ["Name", "Members", "Created"], records: (asked) => list(["groups"], "groups", asked), stored: true, name: (g) => g.name, file: "groups",
     cells: (g) => [named(face(g.name, "group"), link(g.name, "groups", g.name)), may("iam:GetGroup") && membersOf(g), since(g.created)],
-    actions: [{ verb: "Delete", needs: "iam:DeleteGroup", text: loss, danger: true, final: true, change: (g) => removal(g.name), run: (g) => remove(g.name) }],
+    actions: [{ verb: "Delete", needs: "iam:DeleteGroup", text: loss(), danger: true, final: true, change: (g) => removal(g.name), run: (g) => remove(g.name) }],
     empty: "No groups yet. Create one to give the same policies to many users.",
   }),
 ];
@@ -57,7 +58,7 @@ const reach = "These permissions apply to the members' access keys and service a
 
 export const group = (GroupName, tab) => [
   head(["groups", "Groups"], face(GroupName, "group"), GroupName, "Members inherit the permissions of the group", might("iam:PutGroupPolicy") && button("Grant access", () => give({ kind: "group", name: GroupName }), "main", "plus"),
-    menu("More", groupHomeFolders(GroupName, renew), might("iam:UpdateGroup") && button("Rename", () => rename(GroupName)), might("iam:DeleteGroup") && revoking(removal(GroupName), "Delete", GroupName, loss, () => remove(GroupName), () => go("groups")))),
+    menu("More", groupHomeFolders(GroupName, renew), might("iam:UpdateGroup") && button("Rename", () => rename(GroupName)), might("iam:DeleteGroup") && revoking(removal(GroupName), "Delete", GroupName, loss(), () => remove(GroupName), () => go("groups")))),
   tabs(["groups", GroupName], { ...(might("iam:GetGroup") && { Members: () => membersTab(GroupName) }), Access: () => [note(reach), may("iam:SimulatePrincipalPolicy") && buckets("Bucket access", "group", GroupName), asPolicies(() => permissions("Group", GroupName))], ...changesTab("group/" + GroupName) }, { policies: "access" }[tab] || tab),
 ];
 

@@ -61,7 +61,7 @@ const checks = [
   ["iam:GetAccountSummary", async () => warnings(await v1("GET", ["account"])).map((text) => ["warn", text, "account"])],
   ["iam:ListPolicies", async () => [await among("policies", "policies", "idle", ["policy", "is not attached, or matches no request", "are not attached, or match no request"])]],
   ["doorward:ListBuckets", () => named("public", ({ name }) => ["info", [link(name, "buckets", name), " is public: anyone can access it without signing in"], toBucket(name, "access"), "View access"], [["is public", "are public"], "info"])],
-  ["iam:GetUser", async () => (may("iam:ListUsers") ? [await among("users", "users", "no-permissions", ["user", "has no access yet", "have no access yet"], "info")] : [])],
+  ["iam:GetUser", async () => (may("iam:ListUsers") ? [await among("users", "users", "no-permissions", ["user", "has no policy yet", "have no policy yet"], "info")] : [])],
 ];
 
 export const home = () => {

@@ -7,6 +7,7 @@ import { expiry, instant, keyExpiry } from "../components/expiration.js";
 import { quarantineByID } from "../components/quarantine.js";
 import { change, oldest, path, replace } from "../components/userkeys.js";
 import { keyState } from "../components/suspension.js";
+import { undoHint } from "../components/undohint.js";
 
 const kinds = {
   all: ["All"], old: [`Older than ${oldest} days`], unused: [`Unused for ${oldest} days`], expiring: ["Expiring within 14 days"], inactive: ["Disabled"],
@@ -35,7 +36,7 @@ export const keys = () => [
       { verb: "Remove expiration", needs: "iam:UpdateAccessKey", text: "The keys work until they are disabled or deleted. The maximum key age in Settings still applies.", run: change({ expires: null }) },
       { verb: "Enable", needs: "iam:UpdateAccessKey", text: "The keys work again.", run: change({ status: "Active" }) },
       { verb: "Disable", needs: "iam:UpdateAccessKey", text: "The keys and their sessions stop working immediately. You can enable them again.", danger: true, run: change({ status: "Inactive" }) },
-      { verb: "Delete", needs: "iam:DeleteAccessKey", text: "The keys stop working immediately. You can undo this under Logs, Changes.", danger: true, final: true, run: remove },
+      { verb: "Delete", needs: "iam:DeleteAccessKey", text: "The keys stop working immediately. " + undoHint(), danger: true, final: true, run: remove },
     ],
   }),
 ];

@@ -12,32 +12,39 @@ import { changeLog } from "../components/changes.js";
 import { refusals } from "../components/denied.js";
 import { already, ending, ends } from "../components/expiration.js";
 import { give, mayAdd } from "../components/give.js";
-import { asPolicies, permissions } from "../components/permissions.js";
+import { asPolicies, hidden, permissions } from "../components/permissions.js";
 import { groupsField } from "../components/pickers.js";
 import { quarantine } from "../components/quarantine.js";
 import { replayOf } from "../components/replay.js";
+import { findPasswordKey } from "../components/secretkey.js";
 import { accountsOf } from "../components/serviceaccounts.js";
 import { sessions } from "../components/sessions.js";
 import { suggestButton } from "../components/suggestion.js";
 import { userKeys } from "../components/userkeys.js";
-import { bulk, join, more, notItsName, removeOne, setStatus } from "../components/users.js";
-import { suspensionNotice } from "../components/suspension.js";
+import { bulk, everythingGoes, join, more, notItsName, removeOne, setStatus } from "../components/users.js";
+import { keyState, suspensionNotice } from "../components/suspension.js";
 
-const kinds = { all: ["All"], "no-permissions": ["Without access"], inactive: ["Disabled"] };
+const kinds = { all: ["All"], "no-permissions": ["Without policies"], inactive: ["Disabled"] };
 
 const mostBuckets = 10; // that are counted for each user
 
 // reachOf says what somebody can open, in a few words.
 const reachOf = (u) => {
   if (u.status === "Inactive") return badge(u.suspension ? "Suspended" : "Disabled", "bad");
-  if (u.policies === 0) return badge("No access yet", "warn");
+  if (u.disabled_as) return badge(`Disabled as ${u.disabled_as}`, "bad");
   const names = (u.buckets || []).map((name) => (name === "*" ? "All buckets" : name));
-  if (names.length > mostBuckets && !names.includes("All buckets")) return `${names.slice(0, 3).join(", ")} and more`;
-  return names.length ? listed(names.includes("All buckets") ? ["All buckets"] : names, 3) : u.policies > 0 ? "No bucket" : "";
+  if (!names.length) return u.policies === 0 ? badge("No access yet", "warn") : u.policies > 0 && may("iam:SimulatePrincipalPolicy") ? "No bucket" : "";
+  if (names.includes("All buckets")) return "All buckets";
+  return names.length > mostBuckets ? `${names.slice(0, 3).join(", ")} and more` : listed(names, 3);
+};
+
+const columns = {
+  Name: (u) => u.name, "Can open": (u) => element("span", {}, reachOf(u)).textContent, "Last used": (u) => u.last_used || u.oldest_key && "Not recorded",
+  Groups: (u) => u.groups?.join(", "), Role: (u) => u.role,
 };
 
 const those = (kind, adding) => finder({
-  titles: ["Name", "Bucket access", "Last used"], headers: ["Name", "Can open", "Last used"], stored: true, name: (u) => u.name, kinds, actions: bulk(), file: kind === "person" ? "people" : "applications",
+  titles: ["Name", "Bucket access", "Last used"], columns, stored: true, name: (u) => u.name, kinds, actions: bulk(), file: kind === "person" ? "people" : "applications",
   records: (asked) => list(["users"], "users", { kind, reach: may("iam:SimulatePrincipalPolicy") || undefined, max_buckets: mostBuckets + 1, ...asked }),
   cells: (u) => [named(face(u.name, kind === "person" ? "user" : "app"), link(u.name, "users", u.name), u.role ? `Role ${u.role}` : listed(u.groups || [], 3)), reachOf(u), u.last_used || u.oldest_key ? lastUse(u.last_used) : ""],
   empty: kind === "person" ? empty("people", "No users yet", "Each user gets a name and a secret key, and has only the access that you grant.", adding)
@@ -64,7 +71,7 @@ export function person(name, tab) {
     const held = tools.contains(document.activeElement); // on what is about to go
     tools.replaceChildren(...[!active && might("iam:UpdateUser") && button("Enable", () => back(name), "main"), menu("More", more(u, renew), active && !u.sign_in && suggestButton("user", name), may("iam:SimulatePrincipalPolicy") && button("Check a request", () => go("access", "one-request", "user", name)),
       (active || u.suspension) && might("iam:UpdateUser") && button(app ? "Disable application" : "Disable user", () => left(u), "danger"),
-      might("iam:DeleteUser") && risky("Delete", name, "All access keys, service accounts, links, sessions and inline policies are also deleted. You can undo this under Logs, Changes.", () => removeOne(name), () => go(app ? "applications" : "users")))].filter(Boolean));
+      might("iam:DeleteUser") && risky("Delete", name, everythingGoes(), () => removeOne(name), () => go(app ? "applications" : "users")))].filter(Boolean));
     if (held) document.getElementById("main").focus({ preventScroll: true });
     return u;
   };
@@ -82,12 +89,15 @@ export function person(name, tab) {
 // notice says above all parts that somebody is deactivated, or that there is nobody of the name. It keeps the heading up to date.
 function notice(name, known, describe) {
   const made = element("section", { class: "notice" });
-  const say = (u) => made.replaceChildren(...(u.status === "Active" ? [] : u.suspension ? [suspensionNotice(name, u.suspension)] : [element("p", { class: "warning" }, `${name} is disabled. All requests are denied, including requests with access keys, service accounts and links. Nothing is deleted.`)]));
+  const say = (u) => made.replaceChildren(...(u.status === "Active" ? [u.disabled_as && disabledAs(u)].filter(Boolean) : u.suspension ? [suspensionNotice(name, u.suspension)] : [element("p", { class: "warning" }, `${name} is disabled. All requests are denied, including requests with access keys, service accounts and links. Nothing is deleted.`)]));
   const fail = (error) => made.replaceChildren(element("p", { class: "problem" }, error.message));
   known.then(say, fail);
   made.again = () => describe().then(say, fail);
   return made;
 }
+
+const disabledAs = ({ name, disabled_as: other }) => element("p", { class: "warning" },
+  `All requests of ${name} are denied, because `, link(other, "users", other), " is the same person and is disabled.");
 
 const back = (name) => dialog({ title: `Enable ${name}?`, text: "Access keys, service accounts and links that have not expired work again.", verb: "Enable", run: () => setStatus("Active")({ name }), again: renew, done: `${name} can sign in again.` });
 
@@ -95,7 +105,8 @@ const back = (name) => dialog({ title: `Enable ${name}?`, text: "Access keys, se
 async function left({ name, kind }) {
   const keys = may("doorward:ListAccessKeys") ? (await all(list(["access-keys"], "access_keys", { search: name }))).filter((k) => k.user === name && k.status === "Active") : [];
   const open = may("doorward:ListSessions") ? await all(list(["sessions"], "sessions", { user: name })) : [], count = (of, noun) => { const n = keys.filter((k) => k.kind === of).length; return n > 0 && many(n, noun); };
-  const stops = [kind === "person" && "console sign-in", count("user", "access key"), count("service account", "service account"), count("link", "shared link"), open.length > 0 && many(open.length, "session")].filter(Boolean);
+  const stops = [kind === "person" && "console sign-in", count("user", "access key"), count("service account", "service account"), count("link", "shared link"), open.length > 0 && many(open.length, "session"),
+    !may("doorward:ListAccessKeys") && "all access keys, service accounts and shared links", !may("doorward:ListSessions") && "all sessions"].filter(Boolean);
   return dialog({
     title: `Disable ${name}?`, verb: "Disable", danger: true, again: renew, text: [element("p", {}, "The following stop working immediately, also in programs:"), element("ul", {}, (stops.length ? stops : ["all requests signed with this user's credentials"]).map((one) => element("li", {}, one))),
       "No credentials or files are deleted. You can enable the user again, or delete the user later."],
@@ -104,9 +115,18 @@ async function left({ name, kind }) {
   });
 }
 
+// groupsOf returns a user's memberships, or undefined if the caller is not allowed to read them.
+async function groupsOf(name) {
+  if (might("iam:ListGroupsForUser")) return all(each("ListGroupsForUser", "Groups", { UserName: name }));
+  if (!might("iam:GetUser")) return undefined;
+  const { groups = [], groups_until: until = {} } = await v1("GET", ["users", name]);
+  return groups.map((GroupName) => ({ GroupName, Expires: until[GroupName] }));
+}
+
 const memberships = (name, own) => section("Groups", async (again) => {
   if (!await own) return undefined;
-  const groups = might("iam:ListGroupsForUser") ? await all(each("ListGroupsForUser", "Groups", { UserName: name })) : [];
+  const groups = await groupsOf(name);
+  if (!groups) return hidden();
   if (!groups.length) return note("No groups. Members inherit the permissions of their groups.");
   const out = ({ GroupName, Expires }) => dialog({
     title: `Remove ${name} from ${GroupName}?`, verb: "Remove", danger: true, again,
@@ -133,13 +153,15 @@ const memberships = (name, own) => section("Groups", async (again) => {
 const policies = (name, own) => (might("iam:ListAttachedUserPolicies") || might("iam:PutUserPolicy")) && asPolicies(() => permissions("User", name, own));
 
 const signIn = (name, read) => section("Sign-in", async () => {
-  const u = await read(), { sign_in: by } = u, role = by?.role.split("/").pop();
+  if (!might("iam:GetUser")) return hidden();
+  const u = await read(), { sign_in: by } = u, role = by?.role.split("/").pop(), key = await findPasswordKey(name, u.access_key_id);
   const isLDAP = u.path === "/ldap/" && !u.access_key_id;
   const remedy = (by || isLDAP) && might("iam:UpdateUser") && element("div", { class: "buttons" },
     button("Quarantine sign-ins", () => quarantine(name, renew, { sign_ins: true }), "danger"));
   return [facts({
     "Sign-in method": by ? [element("bdi", {}, by.provider), " as ", element("bdi", {}, by.subject)] : u.access_key_id ? ["The name ", code(u.access_key_id), " and a secret key", u.access_key_id !== u.name && note(notItsName(u.name).replace("below", "above"))] : isLDAP ? "LDAP password" : "Access keys only",
-    Role: by && link(role, "roles", role), "Last sign-in": by && when(by.last), Status: state(u.suspension ? "Suspended" : u.status), Created: when(u.created),
+    "Secret key": key.status && [keyState(key), key.expires && [" Expiration: ", when(key.expires)]],
+    Role: by && link(role, "roles", role), "Last sign-in": by && when(by.last), Status: state(u.suspension ? "Suspended" : u.disabled_as ? "Inactive" : u.status), Created: when(u.created),
     "Disabled as": u.disabled_as && link(u.disabled_as, "users", u.disabled_as),
     "POSIX IDs": u.posix && [`${u.posix.uid}:${u.posix.gid}`, u.posix_note && note(u.posix_note)], ARN: code(u.arn),
     "Permissions boundary": u.permissions_boundary && link(u.permissions_boundary.split("/").pop(), "policies", u.permissions_boundary),

@@ -11,11 +11,12 @@ import { inSteps } from "../components/allornone.js";
 import { changesTab } from "../components/changes.js";
 import { documentField, laidOut } from "../components/permissions.js";
 import { revoking } from "../components/revocation.js";
+import { undoHint } from "../components/undohint.js";
 
 const builtin = (p) => p.Arn.includes("::aws:") || ["readonly", "writeonly", "readwrite"].includes(p.PolicyName);
 const remove = (name) => v1("DELETE", ["policies", name], { parameters: { cascade: true } });
 const removal = (PolicyName) => ({ action: "DELETE /v1/policies/{name}", parameters: { PolicyName, cascade: "true" } });
-const loss = "The policy is detached from all users, groups and roles. They immediately lose the permissions that only this policy grants. Its versions are deleted too. You can undo this under Logs, Changes.";
+const loss = () => "The policy is detached from all users, groups and roles. They immediately lose the permissions that only this policy grants. Its versions are deleted too. " + undoHint();
 
 const kinds = { all: ["All"], custom: ["Custom"], warnings: ["With warnings"], idle: ["Without effect"] };
 
@@ -23,9 +24,9 @@ export const policies = () => [
   title("Access", might("iam:CreatePolicy") && button("Create a policy", () => go("policies", "new"), "main", "plus")),
   finder({
     titles: ["Name", "Attached to", "Warnings", "Size", "Versions", "Changed"], records: (asked) => list(["policies"], "policies", asked), stored: true, name: (p) => p.policy, kinds, file: "policies",
-    cells: (p) => [named(face("", "access"), link(p.policy, "policies", p.arn), p.builtin && "Built in"), p.holders || "None",
+    cells: (p) => [named(face("", "access"), link(p.policy, "policies", p.arn), p.builtin && element("span", { "data-csv": "omit" }, "Built in")), p.holders || "None",
       p.idle ? badge("never applies", "bad") : p.warnings > 0 && badge(many(p.warnings, "warning"), "warn"), number(p.size), p.versions, when(p.updated)],
-    actions: [{ verb: "Delete", needs: "iam:DeletePolicy", text: loss, danger: true, final: true, change: (p) => removal(p.policy), run: (p) => remove(p.policy) }], fixed: (p) => p.builtin,
+    actions: [{ verb: "Delete", needs: "iam:DeletePolicy", text: loss(), danger: true, final: true, change: (p) => removal(p.policy), run: (p) => remove(p.policy) }], fixed: (p) => p.builtin,
     empty: "No policies yet. Create one and attach it to users or groups.",
   }),
 ];
@@ -99,8 +100,9 @@ const identity = (PolicyArn) => {
   return [head(["policies", "Policies"], face("", "access"), name, about, tools), section("About", async () => {
     const { Policy } = await query("GetPolicy", { PolicyArn });
     about.replaceChildren(Policy.Description || "Policy");
-    tools.replaceChildren(...(builtin(Policy) ? [] : [might("iam:CreatePolicyVersion") && button("Edit", () => go("policies", PolicyArn, "edit"), "main"), might("iam:DeletePolicy") && menu("More", revoking(removal(Policy.PolicyName), "Delete", Policy.PolicyName, loss, () => remove(Policy.PolicyName), () => go("policies")))].filter(Boolean)));
-    return facts({ "Attached to": many(Number(Policy.AttachmentCount), "holder"), "Default version": Policy.DefaultVersionId, Changed: when(Policy.UpdateDate), ARN: code(PolicyArn) });
+    tools.replaceChildren(...(builtin(Policy) ? [] : [might("iam:CreatePolicyVersion") && button("Edit", () => go("policies", PolicyArn, "edit"), "main"), might("iam:DeletePolicy") && menu("More", revoking(removal(Policy.PolicyName), "Delete", Policy.PolicyName, loss(), () => remove(Policy.PolicyName), () => go("policies")))].filter(Boolean)));
+    const bounded = Number(Policy.PermissionsBoundaryUsageCount || 0);
+    return facts({ "Attached to": many(Number(Policy.AttachmentCount), "holder"), "Permissions boundary of": bounded > 0 && many(bounded, "holder"), "Default version": Policy.DefaultVersionId, Changed: when(Policy.UpdateDate), ARN: code(PolicyArn) });
   })];
 };
 
@@ -122,19 +124,22 @@ const choices = (PolicyArn, VersionId) => [
       verb: "Set as default", again: renew, done: `Version ${VersionId} is the default.`, run: () => query("SetDefaultPolicyVersion", { PolicyArn, VersionId }),
     } : { verb: "Close", run: () => {} }),
   })),
-  might("iam:DeletePolicyVersion") && risky("Delete", `version ${VersionId}`, "The default version stays. You can undo this under Logs, Changes.",
+  might("iam:DeletePolicyVersion") && risky("Delete", `version ${VersionId}`, "The default version stays. " + undoHint(),
     () => query("DeletePolicyVersion", { PolicyArn, VersionId }), renew),
 ];
 
 async function* holdersOf(PolicyArn) {
-  for (const kind of ["User", "Group", "Role"]) {
-    for await (const holder of each("ListEntitiesForPolicy", `Policy${kind}s`, { PolicyArn, EntityFilter: kind })) yield { kind, name: holder[kind + "Name"] };
+  for (const isBoundary of [false, true]) {
+    const PolicyUsageFilter = isBoundary ? "PermissionsBoundary" : "PermissionsPolicy";
+    for (const kind of ["User", "Group", "Role"]) {
+      for await (const holder of each("ListEntitiesForPolicy", `Policy${kind}s`, { PolicyArn, EntityFilter: kind, PolicyUsageFilter })) yield { kind, name: holder[kind + "Name"], isBoundary };
+    }
   }
 }
 
-const holders = (PolicyArn) => section("Attached to", async () => finder({
+const holders = (PolicyArn) => section("Holders", async () => finder({
   titles: ["Name", "Kind"], records: () => holdersOf(PolicyArn), name: (h) => h.name, file: nameOf(PolicyArn),
-  cells: ({ kind, name }) => [link(name, kind.toLowerCase() + "s", name), kind],
+  cells: ({ kind, name, isBoundary }) => [link(name, kind.toLowerCase() + "s", name), isBoundary ? `${kind} (permissions boundary)` : kind], fixed: (h) => h.isBoundary,
   actions: [{
     verb: "Detach", needs: "iam:DetachUserPolicy", text: "They immediately lose the permissions that only this policy grants.", danger: true, final: true,
     change: ({ kind, name }) => ({ action: `Detach${kind}Policy`, parameters: { [kind + "Name"]: name, PolicyArn } }),
@@ -144,4 +149,4 @@ const holders = (PolicyArn) => section("Attached to", async () => finder({
 }), (again) => ["User", "Group", "Role"].every((kind) => might(`iam:Detach${kind}Policy`)) && revoking(
   { action: "POST /v1/policies/detach", body: { policy: PolicyArn } },
   "Detach all", `holders of ${nameOf(PolicyArn)}`,
-  "All users, groups and roles immediately lose the permissions that only this policy grants. The policy stays.", () => v1("POST", ["policies", "detach"], { body: { policy: PolicyArn } }), again, nameOf(PolicyArn)));
+  "All users, groups and roles immediately lose the permissions that only this policy grants. The policy stays, also as a permissions boundary.", () => v1("POST", ["policies", "detach"], { body: { policy: PolicyArn } }), again, nameOf(PolicyArn)));
