@@ -95,3 +95,12 @@ func TestLinesFitAScreen(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryReadHasATimeout(t *testing.T) {
+	bare := regexp.MustCompile(`\bfetch\(`)
+	for name, text := range readModules(t) {
+		if name != "timeout.js" && bare.MatchString(text) {
+			t.Errorf("%s calls fetch: use fetchRead", name)
+		}
+	}
+}

@@ -89,7 +89,7 @@ func TestTheAPIAcceptsWhatTheBrowserSigns(t *testing.T) {
 }
 
 func TestRequestsToS3AreSignedForItsRegion(t *testing.T) {
-	out := inNode(t, "sign.js s3.js", `
+	out := inNode(t, "sign.js timeout.js s3.js", `
 		const now = () => new Date(), who = { s3_url: "https://s3.example.org", session: await credentials("alice", "secret") };
 		console.log(await address("photos", "a.jpg"));
 		who.s3_region = "eu-central-1";

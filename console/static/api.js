@@ -1,6 +1,7 @@
 // Calls of the IAM and STS Query APIs and of /v1, signed by whoever is signed in.
 
 import { credentials, digest, encode, escape, sign } from "./sign.js";
+import { fetchRead } from "./timeout.js";
 
 // rewordQuota replaces IAM's name of a quota, such as UsersPerAccount, by words.
 const rewordQuota = (text) => text?.replace(/Cannot exceed quota for (\w+): (\d+)\.?/,
@@ -34,18 +35,19 @@ export const now = () => new Date(Date.now() + skew);
 // nobody calls what needs no signature.
 export const nobody = {};
 
+const unreachable = () => new Refusal("Unreachable", "The server is not responding. Check that it is running and reachable, then try again.");
+
 async function send(by, request, headers) {
   const proof = by.key && await sign(by, { ...request, host: location.host }, now());
-  let response;
   try {
-    response = await fetch(request.path + (request.query ? "?" + request.query : ""), {
+    const response = await (request.changes ? fetch : fetchRead)(request.path + (request.query ? "?" + request.query : ""), {
       method: request.method, body: request.body || undefined, headers: { ...headers, ...proof },
       credentials: "omit", cache: "no-store", redirect: "error",
     });
+    return { ok: response.ok, headers: response.headers, text: await response.text() };
   } catch {
-    throw new Refusal("Unreachable", "The server is not responding. Check that it is running and reachable, then try again.");
+    throw unreachable();
   }
-  return response;
 }
 
 // whose tells who is signed in, and to which account.
@@ -77,7 +79,7 @@ async function ask(request, headers, read, by, seen) {
   const etag = response.headers.get("ETag");
   if (request.changes && response.ok) changed = performance.now();
   try {
-    const answer = read(await response.text(), response.ok);
+    const answer = read(response.text, response.ok);
     return Object.assign(answer, { etag, told: [followed(response.headers), warnings(response.headers)].filter(Boolean).join(" ") });
   } catch (error) {
     error.etag = etag;
@@ -237,8 +239,8 @@ export async function learn() {
 
 // ready makes sure that the server answers, and reads its clock.
 async function ready() {
-  const answer = await fetch("/readyz", { cache: "no-store" }).catch(() => undefined);
-  if (!answer) throw new Refusal("Unreachable", "The server is not responding. Check that it is running and reachable, then try again.");
+  const answer = await fetchRead("/readyz", { cache: "no-store" }).catch(() => undefined);
+  if (!answer) throw unreachable();
   if (!answer.ok) throw new Refusal("NotReady", await answer.text());
   skew = Date.parse(answer.headers.get("Date")) - Date.now();
 }

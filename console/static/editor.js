@@ -4,6 +4,7 @@
 import { escapePolicy, might, v1 } from "./api.js";
 import { replayReport } from "./components/replay.js";
 import { colored } from "./syntax.js";
+import { fetchRead } from "./timeout.js";
 import { code, element, note, number } from "./view.js";
 
 // asSent returns a document as the store gets it. A bucket policy can contain any character, and its limit counts bytes.
@@ -69,7 +70,10 @@ const example = (meaning, { action, resource, principal, anonymous, context, old
 const lineHeight = 19.5; // of the text, in pixels, as style.css has it
 
 let words; // the actions and condition keys that there are, once they were needed
-const known = () => words ||= fetch("words.json").then((answer) => answer.json()).catch(() => []);
+const known = () => words ||= fetchRead("words.json").then((answer) => answer.json()).catch(() => {
+  words = undefined; // a failure is not cached
+  return [];
+});
 
 // completion offers what begins as the text before the cursor does. The arrow keys choose, Enter takes, Escape closes.
 function completion(area) {

@@ -17,14 +17,15 @@ export function poll(part, seconds, read) {
 }
 
 /**
- * Reloads a section every five seconds, and shows the time of the last reading.
- * @param {HTMLElement & {again: (isQuiet?: boolean) => Promise<void>}} section
+ * Reloads every section of a page every five seconds. The first section shows the time of its last reading.
+ * @param {any[]} parts
  */
-export function polled(section) {
-  const time = element("span", { class: "note" });
+export function polled(parts) {
+  const sections = parts.filter((part) => part?.again), time = element("span", { class: "note" });
   const stamp = () => time.replaceChildren("As of ", when(new Date().toISOString(), "medium"));
-  section.querySelector("header > .buttons")?.prepend(time);
+  sections[0].querySelector("header > .buttons").prepend(time);
   stamp();
-  poll(section, 5, () => section.again(true).then(stamp));
-  return section;
+  poll(sections[0], 5, () => sections[0].again(true).then(stamp));
+  for (const section of sections.slice(1)) poll(section, 5, () => section.again(true));
+  return parts;
 }

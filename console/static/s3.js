@@ -3,6 +3,7 @@
 
 import { decide, mayCall, now, parse, Refusal, renewed, who } from "./api.js";
 import { encode, escape, flag, presign, signS3 } from "./sign.js";
+import { fetchRead } from "./timeout.js";
 
 export const pathOf = (bucket, key = "") => {
   if (/(^|\/)\.\.?(\/|$)/.test(key)) throw new Refusal("InvalidArgument", `Browsers cannot request ${key}, because it has a "." or ".." segment. Use another S3 client.`);
@@ -31,7 +32,7 @@ const send = (method, url, headers, body, { progress, signal } = {}) => new Prom
 
 // uncached bypasses the browser's cache, which XMLHttpRequest cannot do. A move relies on the current state of an object, and the cache
 // rewrites a Range header after it was signed.
-const uncached = (method, url, headers) => fetch(url, { method, headers, cache: "no-store", credentials: "omit" })
+const uncached = (method, url, headers) => fetchRead(url, { method, headers, cache: "no-store", credentials: "omit" })
   .then(async (response) => ({ status: response.status, headers: response.headers, responseText: await response.text() }))
   .catch(() => { throw silent(); });
 
@@ -49,7 +50,7 @@ export async function s3(method, bucket, key, { parameters = {}, headers = {}, b
   const { origin, host } = new URL(who.s3_url), path = bucket ? pathOf(bucket, key) : "/", query = encode(parameters);
   const proof = await signS3(inRegion(who.session), { method, host, path, query, headers }, now());
   const url = origin + path + (query && "?" + query);
-  const answer = await (method === "HEAD" || "range" in headers ? uncached(method, url, proof) : send(method, url, proof, body, how));
+  const answer = await (["GET", "HEAD"].includes(method) ? uncached(method, url, proof) : send(method, url, proof, body, how));
   if (method === "HEAD" && answer.status === 404) return answer;
   const failed = answer.status >= 400 || /^[^]{0,200}<Error>/.test(method === "GET" ? "" : answer.responseText); // a call that takes long may fail within its answer
   if (!failed) return answer;
@@ -94,7 +95,7 @@ async function* pagesOf(bucket, parameters, next) {
     const response = await s3("GET", bucket, "", { parameters: { "max-keys": 1000, "encoding-type": "url", ...parameters, ...more } });
     const root = parse(response.responseText);
     const plain = textIn(root, "EncodingType") === "url" ? (text = "") => decodeURIComponent(text.replaceAll("+", " ")) : (text = "") => text;
-    yield [root, plain, response.getAllResponseHeaders()];
+    yield [root, plain, response.headers];
     more = textIn(root, "IsTruncated") === "true" && next(root, plain);
   }
 }
@@ -117,8 +118,8 @@ export const omittedEntries = "The file server omits folders that you cannot rea
 export async function* objectsIn(bucket, prefix, delimiter = "/", traits = /** @type {Traits} */ ({})) {
   const next = (root) => ({ "continuation-token": textIn(root, "NextContinuationToken") });
   for await (const [root, plain, headers] of pagesOf(bucket, { "list-type": 2, prefix, delimiter }, next)) {
-    traits.isShared ||= /^x-doorward-shared-files:/m.test(headers);
-    traits.isIncomplete ||= /^x-doorward-incomplete:/m.test(headers);
+    traits.isShared ||= headers.has("x-doorward-shared-files");
+    traits.isIncomplete ||= headers.has("x-doorward-incomplete");
     yield [...folders(root, plain), ...inside(root, "Contents").map((element) => ({
       key: plain(textIn(element, "Key")), size: Number(textIn(element, "Size")), modified: textIn(element, "LastModified"),
     }))];

@@ -139,8 +139,12 @@ export const facts = (known) => element("dl", {}, Object.entries(known).filter((
 // renew loads all sections of the page again, after a change: several of them may tell of it.
 export const renew = () => document.querySelectorAll("main > section, main > .pair > section, main > details > section").forEach((one) => one.again?.());
 
+// placeOf identifies a control across updates, by its text and the first cell of its row.
+const placeOf = (control) => `${control.closest("tr")?.cells[0].textContent} ${control.textContent}`;
+
 // section is a part of a page that loads by itself, so that what the caller may not see hides nothing else. Its
 // content gets a function to call after a change, and one that loads it alone. A section without content goes away.
+// A read that fails replaces the content with its error, so load must not turn an error into an empty list.
 export function section(heading, load, ...tools) {
   const body = element("div", {}, note("Loading…"));
   let turn = 0;
@@ -151,11 +155,12 @@ export function section(heading, load, ...tools) {
     if (mine !== turn) return; // a later load knows more
     const content = element("div", {}, parts);
     if (isQuiet === true && !body.hasAttribute("aria-busy") && content.textContent === body.textContent) return; // focus and selection stay
-    const held = body.contains(document.activeElement); // what has the focus is about to go
+    const held = body.contains(document.activeElement) && placeOf(document.activeElement); // what has the focus is about to go
     if (!parts) made.remove();
     body.replaceChildren(...content.childNodes);
     body.removeAttribute("aria-busy");
-    if (held) made.focus();
+    const successor = held && isQuiet === true && [...body.querySelectorAll("button, a, summary")].find((control) => placeOf(control) === held);
+    if (held) (successor || made).focus({ preventScroll: isQuiet === true });
   };
   const head = typeof heading === "string" ? element("h2", {}, heading) : heading;
   const made = element("section", { tabindex: -1 }, element("header", {}, head, element("div", { class: "buttons" }, tools.map((tool) => tool(renew)))), body);

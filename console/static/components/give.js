@@ -7,6 +7,7 @@ import { said } from "../reach.js";
 import { asFolder, describeGrant, strong } from "../sentence.js";
 import { encode } from "../sign.js";
 import { colored } from "../syntax.js";
+import { fetchRead } from "../timeout.js";
 import { element, go, listed, renew, tell } from "../view.js";
 import { userCreator } from "./adduser.js";
 import { inSteps } from "./allornone.js";
@@ -29,7 +30,7 @@ export const levels = [
  * @param {Record<string, any>} asked
  * @returns {Promise<Record<string, any>>}
  */
-export const policyOf = async (asked) => (await fetch("grant.json?" + encode(asked))).json();
+export const policyOf = async (asked) => (await fetchRead("grant.json?" + encode(asked))).json();
 
 /**
  * has is what somebody may do with a bucket already, if the caller may ask.

@@ -3,6 +3,7 @@
 import { all, list, might, query, v1, who } from "../api.js";
 import { dialog } from "../form.js";
 import { encode } from "../sign.js";
+import { fetchRead } from "../timeout.js";
 import { button, code, element, link } from "../view.js";
 import { inSteps } from "./allornone.js";
 import { pageOf } from "../storage/paths.js";
@@ -15,7 +16,7 @@ import { checkBucket, findBucket, forget } from "./pickers.js";
  * @returns {Promise<string>}
  */
 async function ensurePolicy(bucket, prefix) {
-  const response = await fetch("home-folders.json?" + encode({ bucket, prefix }));
+  const response = await fetchRead("home-folders.json?" + encode({ bucket, prefix }));
   const { name, description, document, problem } = await response.json();
   if (problem) throw new Error(`The ${problem}.`);
   try {

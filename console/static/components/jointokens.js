@@ -48,9 +48,11 @@ function offerRemoval({ id, kind, name, used }) {
   return kind !== "node" && risky("Remove", name, effect, remove, renew);
 }
 
-/** @param {Promise<any>} signers the certificate authorities; without any, no host can join by a token */
-export const joinTokens = (signers) => section("Members and join tokens", async () => {
-  if (!await signers) return undefined;
+// Hosts join by a token only if the cluster issues their certificates, which it does not in dev mode.
+export const hasAuthority = async () => !!(await v1("GET", ["cluster"])).authority;
+
+export const joinTokens = () => section("Members and join tokens", async () => {
+  if (!await hasAuthority()) return undefined;
   const [{ tokens }, hosts] = await Promise.all([v1("GET", ["cluster", "tokens"]), listHosts()]);
   if (!tokens.length) return note("No join tokens. A join token admits a new node or gateway.");
   return table(["Name", "Kind", "State", ""], tokens, (token) => [

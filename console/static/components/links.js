@@ -4,6 +4,7 @@ import { all, list, may, might, v1, who } from "../api.js";
 import { dialog, given, risky } from "../form.js";
 import { face } from "../icons.js";
 import { table } from "../table.js";
+import { fetchRead } from "../timeout.js";
 import { button, empty, go, lastUse, link, named, note, renew, section } from "../view.js";
 import { keyExpiry } from "./expiration.js";
 
@@ -19,7 +20,7 @@ const lasting = [[3600, "1 hour"], [86400, "1 day"], [604800, "7 days"], [259200
 const harmless = /^(image|audio|video)\/(?!.*(svg|xml))|^(text\/plain|application\/pdf)/;
 
 /** served reports whether a gateway is there, which serves links to folders and those that last. */
-const served = () => fetch(new URL("/-/", who.s3_url)).then(({ status }) => status === 204, () => false);
+const served = () => fetchRead(new URL("/-/", who.s3_url)).then(({ status }) => status === 204, () => false);
 
 /**
  * share makes a link to a file of some type, or to a folder, whose key ends with a slash or is empty.

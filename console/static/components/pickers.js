@@ -41,7 +41,10 @@ export async function bucketNames(text = "") {
   const search = text.toLowerCase();
   if (by !== me || Date.now() - asked > 60000) {
     by = me, asked = Date.now(), shown = (me?.s3_url && !me.session.account ? ownBuckets() : Promise.resolve([]))
-      .catch(() => []);
+      .catch(() => {
+        asked = 0; // a failure is not cached
+        return [];
+      });
   }
   const found = may("doorward:ListBuckets")
     ? await all(list(["buckets"], "buckets", { search, MaxItems: 30 }), 30)

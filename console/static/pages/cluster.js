@@ -6,16 +6,10 @@ import { polled } from "../poll.js";
 import { table } from "../table.js";
 import { badge, button, code, element, facts, many, note, number, renew, section, size, span, title, when } from "../view.js";
 import { condition, labelOf, readHealth, stateBadge, withLocalTimes } from "../components/health.js";
-import { joinTokens } from "../components/jointokens.js";
+import { hasAuthority, joinTokens } from "../components/jointokens.js";
 
-export const cluster = () => {
-  const signers = authorities();
-  return [title("System", may("doorward:SaveSnapshot") && button("Back up", backup)),
-    polled(status()), polled(nodes()), may("doorward:ListSidecars") && polled(hosts()), may("doorward:ListJoinTokens") && joinTokens(signers), certificates(signers), store()];
-};
-
-// authorities are those that sign the members' certificates. There are none if these are issued by hand, or in dev mode, and then nobody can join by a token.
-const authorities = async () => (await v1("GET", ["cluster"])).authority && (await v1("GET", ["cluster", "authorities"])).authorities;
+export const cluster = () => polled([title("System", may("doorward:SaveSnapshot") && button("Back up", backup)),
+  status(), nodes(), may("doorward:ListSidecars") && hosts(), may("doorward:ListJoinTokens") && joinTokens(), certificates(), store()]);
 
 // whole is a text that does not break across lines.
 const whole = (text) => element("span", { class: "whole" }, text);
@@ -78,9 +72,10 @@ const hosts = () => section("Gateways", async () => {
   ])];
 });
 
-const certificates = (signers) => section("Certificates", async () => {
-  const known = await signers;
-  return known && table(["Certificate authority", "Purpose", "Expires"], known, (a) => [code(a.fingerprint.slice(0, 16)), a.duty, when(a.expires)]);
+const certificates = () => section("Certificates", async () => {
+  if (!await hasAuthority()) return undefined;
+  const { authorities } = await v1("GET", ["cluster", "authorities"]);
+  return table(["Certificate authority", "Purpose", "Expires"], authorities, (a) => [code(a.fingerprint.slice(0, 16)), a.duty, when(a.expires)]);
 });
 
 const store = () => section("Store", async () => {

@@ -58,10 +58,10 @@ const isLinked = (r) => filters().get("id") === r.id;
 
 const rows = (some, again) => table(["Access request", "Created", "Status", ""], some, (r) => [named(face(r.user, "user"), element("span", { class: isLinked(r) && "linked" }, element("strong", {}, r.own ? "You" : r.user), " requested permission to ", wish(r), untilWhen(r.expires)), r.reason), since(r.created), became(r), tools(r, again)]);
 
-export const requests = () => [title("Access", mayAsk() && button("Request access", () => ask(), "main", "plus")), polled(section("Access requests", async (again) => {
+export const requests = () => polled([title("Access", mayAsk() && button("Request access", () => ask(), "main", "plus")), section("Access requests", async (again) => {
   const { requests: all, pending } = await v1("GET", ["access-requests"]), open = all.filter((r) => r.status === "pending" && r.decidable), others = all.filter((r) => !open.includes(r));
   count(pending);
   setTimeout(() => document.querySelector(".linked")?.scrollIntoView({ block: "nearest" }));
   if (!all.length) return empty("access", "No access requests", mayAsk() ? "Request access to a bucket or folder here. Approvers see your request immediately." : "Access requests from users appear here, with the permissions that they would grant.");
   return [open.length > 0 && rows(open, again), open.length > 0 && others.length > 0 && element("h3", {}, "Your access requests and past decisions"), others.length > 0 && rows(others, again)].filter(Boolean);
-}))];
+})]);

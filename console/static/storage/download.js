@@ -3,6 +3,7 @@
 import { dialog } from "../form.js";
 import { address, attached, omittedEntries } from "../s3.js";
 import { save } from "../table.js";
+import { fetchRead } from "../timeout.js";
 import { isUploading } from "../uploads.js";
 import { element, many, number, size, tell } from "../view.js";
 import { headObject } from "./objects.js";
@@ -41,7 +42,7 @@ async function downloadWithoutFrame(href, name, bytes) {
   if (!isUploading()) return element("a", { href, rel: "noreferrer" }).click();
   if (bytes > maxArchiveBytes) throw new Error(`Download ${name} when the uploads have finished.`);
   tell(`Downloading ${name}…`);
-  const response = await fetch(href, { cache: "no-store", credentials: "omit" });
+  const response = await fetchRead(href, { cache: "no-store", credentials: "omit" });
   if (!response.ok) throw new Error(`${name} could not be downloaded: HTTP ${response.status}.`);
   save(name, await response.blob());
 }
@@ -117,7 +118,7 @@ async function fetchContent(bucket, key, listedSize) {
   if (isFolder(key)) return { content: new Blob(), isStored: true };
   try {
     const url = await address(bucket, key, { "response-content-encoding": "identity" });
-    const response = await fetch(url, { cache: "no-store", credentials: "omit" });
+    const response = await fetchRead(url, { cache: "no-store", credentials: "omit" });
     if (!response.ok) throw new Error(response.status === 403 ? "Access is denied." : `HTTP ${response.status}.`);
     const content = await response.blob(), storedSize = response.headers.get("Content-Length") ?? listedSize;
     return { content, isStored: content.size === Number(storedSize ?? content.size) };
