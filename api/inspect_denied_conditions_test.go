@@ -55,7 +55,7 @@ func TestADenialIsEvaluatedWithItsRecordedValues(t *testing.T) {
 		})}
 		return decodeAnswer[v1.Refused](t, w.json(w.root, "GET", "/v1/refused-requests", "")).Requests[0]
 	}
-	if r := list("b", "s3:prefix\ta*/\n"); !strings.Contains(compactJSON(string(r.Allow)), `"Condition":{"StringLike":{"s3:prefix":"a${*}/*"}}`) || r.Undetermined != nil {
+	if r := list("b", "s3:prefix\ta*/\n"); !strings.Contains(compactJSON(string(r.Allow)), `"Condition":{"StringEquals":{"s3:prefix":"a${*}/"}}`) || r.Undetermined != nil {
 		t.Errorf("the listing of a folder: %s, %q", r.Allow, r.Undetermined)
 	}
 	if still, unknown := list("tls", "aws:SecureTransport\tfalse\n"), list("tls", ""); still.Allow != nil || unknown.Allow == nil || len(unknown.Undetermined) != 1 {

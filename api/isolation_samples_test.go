@@ -43,6 +43,7 @@ var isolationSamples = map[string]struct{ target, body string }{
 	"GET /v1/caller/access":                  {"?resource=s3://photos", ""},
 	"POST /v1/caller/explain":                {"", `{"action":"s3:GetObject","resource":"s3://photos/x"}`},
 	"POST /v1/explain":                       {"", `{"user":"target","action":"s3:GetObject","resource":"s3://photos/x"}`},
+	"POST /v1/refused-requests/drafts":       {"", `{"ids":["DENIAL"]}`},
 	"POST /v1/import":                        {"", `{"format":"doorward/1","adopt":["*"],"users":[{"name":"target-spare","groups":["target"]}]}`},
 	"POST /v1/access-requests":               {"", `{"resource":"s3://photos","access":["write"]}`},
 	"GET /v1/access-requests/{id}":           {"/v1/access-requests/REQUEST", ""},

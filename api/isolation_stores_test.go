@@ -193,6 +193,7 @@ func (s *tenantStore) addTenant(id, name string) (names recordNames, callers []c
 	}
 	s.must(s.root, "TagUser", "UserName", name, "Tags.member.1.Key", "last", "Tags.member.1.Value", name)
 	names["CHANGE"] = s.mustJSON(s.root, "GET", "/v1/history", "")["changes"].([]any)[0].(map[string]any)["id"].(string)
+	names["DENIAL"] = s.mustJSON(s.root, "GET", "/v1/refused-requests?limit=1", "")["refused"].([]any)[0].(map[string]any)["id"].(string)
 	return names, []credentials{s.root, user, session}, scimToken
 }
 

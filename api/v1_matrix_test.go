@@ -89,6 +89,7 @@ var v1Matrix = matrixOf(map[string][3]string{
 	"GET /v1/roles/{name}/suggested-policy":    {"/v1/roles/target/suggested-policy", "", targetRole},
 	"POST /v1/replay":                          {"/v1/replay", `{"changes":[]}`, "*"},
 	"GET /v1/account/audit":                    {"/v1/account/audit", "", "*"},
+	"POST /v1/refused-requests/drafts":         {"/v1/refused-requests/drafts", `{"ids":["0"]}`, "*"},
 	"GET /v1/refused-requests":                 {"/v1/refused-requests", "", "*"},
 	"GET /v1/access-log":                       {"/v1/access-log", "", "*"},
 	"GET /v1/usage":                            {"/v1/usage", "", "*"},

@@ -18,7 +18,7 @@ func TestADenialHasTheConditionValuesThatWereRead(t *testing.T) {
 		Policy: document(`{"Effect":"Deny","Principal":"*","Action":"s3:*","Resource":"*","Condition":{"StringNotEquals":{"aws:Referer":"x"}}}`)}})
 	w.caughtUp(w.auth)
 	for _, row := range []struct{ name, method, target, header, value, want string }{
-		{"a prefix", "GET", "/bucket?list-type=2&prefix=a%2F", "Referer", "unread", "s3:prefix\ta/\n"},
+		{"a prefix", "GET", "/bucket?list-type=2&prefix=a%2F&delimiter=%2F", "Referer", "unread", "s3:prefix\ta/\ns3:delimiter\t/\n"},
 		{"a header", "GET", "/referer/a", "Referer", "https://wrong/", "s3:prefix\naws:Referer\thttps://wrong/\n"},
 		{"an absent header", "GET", "/referer/a", "User-Agent", "unread", "s3:prefix\naws:Referer\n"},
 		{"a presigned URL", "GET", "/referer/a", "Referer", "https://wrong/?X-Amz-Signature=1", "s3:prefix\n"},

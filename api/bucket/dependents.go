@@ -14,9 +14,9 @@ import (
 // maxDependents is the number of links and approvers that one log entry deletes.
 const maxDependents = 250
 
-// deleteDependents deletes the links and approvers of a bucket that a gateway has deleted, so that they do not apply to a new bucket
-// with the same name, and its measured size, which would keep it in the list of buckets. It precedes the deletion of the record, whose
-// policy may be what allows the call. Grants remain, because scripts recreate buckets.
+// deleteDependents deletes the links and approvers of a bucket that a gateway has deleted, and denies its pending access requests, so
+// that they do not apply to a new bucket with the same name. It also deletes its measured size, which would keep it in the list of
+// buckets. It precedes the deletion of the record, whose policy may be what allows the call. Grants remain, because scripts recreate buckets.
 func deleteDependents(c *call.Call, asked *s3.Result) error {
 	if state := c.HTTP.Header.Get(stateHeader); state != "deleted" && state != "missing" || !isWitnessed(c) {
 		return nil
@@ -27,7 +27,7 @@ func deleteDependents(c *call.Call, asked *s3.Result) error {
 			if authorizeCall(c, asked, b) != nil || checkDeletion(c, b) != nil {
 				return nil, ErrNoChange // the next step reports a denial
 			}
-			deletions := listDependents(c.View, &b.Bucket)
+			deletions := append(listDependents(c.View, &b.Bucket), denyPendingRequests(c, &b.Bucket)...)
 			if len(deletions) == 0 {
 				c.Node.ForgetStored(b.Name)
 				return nil, ErrNoChange
@@ -62,4 +62,16 @@ func listDependents(v *state.View, b *iam.Bucket) (deletions []iam.Command) {
 		}
 	}
 	return deletions
+}
+
+// denyPendingRequests returns the commands that deny the first pending access requests for a bucket.
+func denyPendingRequests(c *call.Call, b *iam.Bucket) (denials []iam.Command) {
+	for r := range c.View.AccessRequests(b.Account, "") {
+		if r.Bucket == b.Name && r.Status == iam.RequestPending && len(denials) < maxDependents {
+			denied := *r
+			denied.Status, denied.By, denied.Changed, denied.Answer = iam.RequestDenied, c.Caller.ARN, c.Now, "The bucket was deleted."
+			denials = append(denials, iam.PutAccessRequest{Request: denied})
+		}
+	}
+	return denials
 }

@@ -41,7 +41,8 @@
 // DeleteBucket: delete the bucket on the S3 server first.
 //
 //  1. If it was deleted or did not exist, forward the request with "X-Doorward-Bucket: deleted" or "missing".
-//     The store deletes the bucket's links and approvers. It also removes the record and the policy, if the bucket was
+//     The store deletes the bucket's links and approvers, and denies its pending access requests.
+//     It also removes the record and the policy, if the bucket was
 //     deleted and its record is older than the decision.
 //  2. Otherwise a CreateBucket may be in progress. The store marks the record, in place of the request
 //     that created it, and responds with 202.

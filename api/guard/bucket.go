@@ -52,20 +52,24 @@ func (g *guard) bucket(e *effect.Effect) error {
 	return g.bucketPolicy(was, is, e.Aspect == effect.Named)
 }
 
-// bucketOfDependent returns the bucket of the link or the approvers that an effect deletes, and nil for any other effect.
+// bucketOfDependent returns the bucket of the link or the approvers that an effect deletes, or of the access request that it denies.
+// It returns nil for any other effect.
 func (g *guard) bucketOfDependent(e *effect.Effect) *iam.Bucket {
 	was, name := &e.Record.Before, ""
 	link := was.ServiceAccount
 	if was.AccessKey != nil {
 		link, _ = g.View.ServiceAccount(was.AccessKey.ID)
 	}
-	switch {
+	switch is := e.Record.After.AccessRequest; {
+	case was.AccessRequest != nil && is != nil && is.Status == iam.RequestDenied:
+		name = is.Bucket
+	case !e.Record.Deletes():
 	case was.Approvers != nil:
 		name = was.Approvers.Bucket
 	case link != nil && link.IsLink():
 		name = policy.LinkedBucket(link.Policy)
 	}
-	if name == "" || !e.Record.Deletes() {
+	if name == "" {
 		return nil
 	}
 	if b, recorded := g.View.Bucket(name); recorded {

@@ -10,28 +10,100 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
+	"github.com/doorward/doorward/iam"
 )
 
-// suggestPolicy returns a policy that would allow a denied request if its user or role had it. It returns nil if the request would
-// still be denied, for example by a permissions boundary. undetermined lists what is not recorded, if the result depends on it.
-func suggestPolicy(c *call.Call, r *nodeapi.Refusal, x *v1.RefusedRequest) (_ json.RawMessage, undetermined []string) {
-	document := newAllowPolicy(x)
-	who, found := resolveDenied(c, r)
-	if !found {
-		return document, []string{"the policies of the credential, which no longer exists"}
+const (
+	maxDraftedRequests = 1000
+	// expirySize is the room that each statement of a draft leaves for an expiration.
+	expirySize = len(`,"Condition":{"DateLessThan":{"aws:CurrentTime":"2027-01-31T18:00:00Z"}}`)
+)
+
+// DraftPolicies returns the policies that would allow some denied requests: one for only those, and wider ones.
+func DraftPolicies(c *call.Call, in *v1.DeniedIDs) (*v1.Drafts, error) {
+	denials, err := findDenials(c, in.IDs)
+	if err != nil {
+		return nil, err
 	}
-	then, more := *who, authz.Policy{Name: "the prepared policy", Document: string(document)}
-	if parent := then.Policies.Parent; parent != nil { // a service account: add the policy to its user
-		with := append(slices.Clip(*parent), more)
-		then.Policies.Parent = &with
-	} else {
-		then.Policies.Identity = append(slices.Clip(then.Policies.Identity), more)
+	exact := draftExact(denials)
+	answer := &v1.Drafts{Exact: exact.print(), Wider: []v1.WiderDraft{}}
+	var isAllowed bool
+	isAllowed, answer.Undetermined = verifyDraft(c, answer.Exact, denials)
+	if !isAllowed {
+		return nil, iam.Errorf(iam.InvalidInput, "An Allow statement would not allow all of these requests, because another policy denies or limits them.")
 	}
-	result := evaluateQuietly(c, &then, withoutTime(*recordedQuery(x)))
-	if result.Effect == authz.Deny.String() {
-		return nil, nil
+	if policy.Size(answer.Exact)+len(exact)*expirySize > entity.PolicySize(c) {
+		answer.Exact = nil
 	}
-	return document, result.Missing
+	for _, wider := range draftWider(denials) {
+		if err := c.Abandoned(); err != nil {
+			return nil, err
+		}
+		if isAllowed, _ := verifyDraft(c, wider.Policy, denials); isAllowed {
+			answer.Wider = append(answer.Wider, wider)
+		}
+	}
+	return answer, nil
+}
+
+// findDenials returns the distinct requests with the IDs. They must have one action and bucket, and lack only an Allow.
+func findDenials(c *call.Call, ids []string) (found []*nodeapi.Refusal, _ error) {
+	if len(ids) == 0 || len(ids) > maxDraftedRequests {
+		return nil, iam.Errorf(iam.ValidationError, "Specify between 1 and %d ids of denied requests.", maxDraftedRequests)
+	}
+	missing, isFound := map[string]bool{}, map[iam.RefusedRequest]bool{}
+	for _, id := range ids {
+		missing[id] = true
+	}
+	for _, r := range listDenials(c).Requests {
+		id := denialID(&r)
+		if !missing[id] {
+			continue
+		}
+		delete(missing, id)
+		if !isExplainable(c, &r) || !r.NoAllow {
+			return nil, iam.Errorf(iam.InvalidInput, "An Allow statement would not allow the request %s.", id)
+		}
+		if len(found) > 0 && (r.Action != found[0].Action || entity.BucketOf(r.Resource) != entity.BucketOf(found[0].Resource)) {
+			return nil, iam.Errorf(iam.InvalidInput, "The requests must have the same action and bucket.")
+		}
+		key := iam.RefusedRequest{AccessKey: r.AccessKey, Resource: r.Resource, Client: r.Client, Conditions: r.Conditions}
+		if !isFound[key] {
+			found = append(found, &r)
+		}
+		isFound[key] = true
+	}
+	if len(missing) > 0 {
+		return nil, iam.Errorf(iam.NoSuchEntity, "%d of the denied requests were not found. Sidecars retain only the newest requests. Load the list again.", len(missing))
+	}
+	return found, nil
+}
+
+// verifyDraft reports whether each denied request would be allowed if its user or role had a policy. A permissions boundary can
+// prevent that, for example. undetermined lists what is not recorded, if the result depends on it.
+func verifyDraft(c *call.Call, document json.RawMessage, denials []*nodeapi.Refusal) (isAllowed bool, undetermined []string) {
+	more := authz.Policy{Name: "the prepared policy", Document: string(document)}
+	for _, r := range denials {
+		who, found := resolveDenied(c, r)
+		if !found {
+			undetermined = append(undetermined, "the policies of the credential, which no longer exists")
+			continue
+		}
+		then := *who
+		if parent := then.Policies.Parent; parent != nil { // a service account: add the policy to its user
+			with := append(slices.Clip(*parent), more)
+			then.Policies.Parent = &with
+		} else {
+			then.Policies.Identity = append(slices.Clip(then.Policies.Identity), more)
+		}
+		result := evaluateQuietly(c, &then, withoutTime(*recordedQuery(r)))
+		if result.Effect == authz.Deny.String() {
+			return false, nil
+		}
+		undetermined = append(undetermined, result.Missing...)
+	}
+	slices.Sort(undetermined)
+	return true, slices.Compact(undetermined)
 }
 
 // findSharedRole returns the name of a denied request's role if that role has mappings, or "".
@@ -56,27 +128,4 @@ func listGroupSizes(c *call.Call, user string) (all []v1.GroupSize) {
 		all = append(all, group)
 	}
 	return all
-}
-
-// newAllowPolicy returns a policy with one Allow statement. For a listing with a prefix, it allows only that prefix.
-func newAllowPolicy(x *v1.RefusedRequest) json.RawMessage {
-	type statement struct {
-		Effect, Action, Resource string
-		Condition                map[string]map[string]string `json:",omitempty"`
-	}
-	s := statement{Effect: "Allow", Action: x.Action, Resource: x.Resource}
-	if s.Resource != "*" { // "*" is the resource of account-level actions
-		s.Resource = policy.Quote(s.Resource)
-	}
-	if prefix := x.Conditions[policy.S3Prefix.String()]; len(prefix) == 1 && prefix[0] != "" {
-		s.Condition = map[string]map[string]string{"StringLike": {policy.S3Prefix.String(): policy.Quote(prefix[0]) + "*"}}
-	}
-	document, err := json.Marshal(struct {
-		Version   string
-		Statement []statement
-	}{"2012-10-17", []statement{s}})
-	if err != nil {
-		panic(err) // strings can always be marshaled
-	}
-	return json.RawMessage(policy.Escape(string(document)))
 }

@@ -58,6 +58,7 @@ func Explain(c *call.Call, in *v1.Question) (*v1.Explanation, error) {
 	x := answerTo(c, who, asked)
 	reconsiderConnection(c, x, who, asked)
 	x.Credential = entity.DescribeCredential(c, who)
+	x.Grants = describeNearGrants(c, who, x)
 	if x.Fault != "" {
 		denyRejected(x, who)
 		return x, nil

@@ -37,6 +37,7 @@ func ExplainCaller(c *call.Call, in *v1.Inquiry) (*v1.Explanation, error) {
 			l.Hidden = true
 		}
 	}
+	x.Grants = describeNearGrants(c, c.Caller.Identity, x)
 	return x, nil
 }
 
@@ -95,7 +96,7 @@ func describeOwnDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 	x.Allow, x.Undetermined = nil, nil
 	maps.DeleteFunc(x.Conditions, isStoredTag)
 	if r.AccessKey == c.Caller.KeyID && isExplainable(c, r) { // also for a service account, whose policy only its user can read
-		x.Explain = recordedQuery(&x)
+		x.Explain = recordedQuery(r)
 	}
 	if x.Explain == nil {
 		return x

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -58,7 +59,12 @@ func (s *sources) list(ref iam.Ref, who *authz.Identity) []v1.Source {
 			continue
 		}
 		for n, document := range r.documents {
-			places, alone := entity.PlacesIn(s.Node.Document(policy.Identity, document), s.bucket)
+			d := s.Node.Document(policy.Identity, document)
+			places, alone := entity.PlacesIn(d, s.bucket)
+			x.FolderMarkers = append(x.FolderMarkers, listFolderMarkers(d, s.bucket, places)...)
+			if slices.Equal(x.Access, []string{access.List.String()}) {
+				places = listPrefixes(d)
+			}
 			x.Grant = alone && r.Has == "inline policy"
 			if len(places) == 0 && (alone || len(r.documents) == 1) {
 				x.Places = nil // the whole bucket
@@ -79,6 +85,39 @@ func (s *sources) list(ref iam.Ref, who *authz.Identity) []v1.Source {
 		}
 	}
 	return found
+}
+
+// listFolderMarkers returns the places that look like folders, but are single objects in a policy.
+func listFolderMarkers(d *policy.Document, bucket string, places []string) []string {
+	folders := map[string]bool{}
+	for _, s := range d.Statements {
+		for _, r := range s.Resources.List {
+			if text, isExact := entity.LiteralPrefix(policy.ParsePattern(r.Value, true, d.HasVariables())); !isExact {
+				folders[text] = true
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(places), func(place string) bool {
+		return !strings.HasSuffix(place, "/") || folders[bucketARN+bucket+"/"+place]
+	})
+}
+
+// listPrefixes returns the prefixes to which a policy restricts listings, or nil unless each statement is such an Allow.
+func listPrefixes(d *policy.Document) (prefixes []string) {
+	for _, s := range d.Statements {
+		i := slices.IndexFunc(s.Conditions, func(c policy.Condition) bool {
+			isMatch := c.Operator == policy.Operator{Comparison: policy.StringEquals} || c.Operator == policy.Operator{Comparison: policy.StringLike}
+			return isMatch && strings.EqualFold(c.Key.Value, policy.S3Prefix.String())
+		})
+		if i < 0 || s.Effect != policy.Allow {
+			return nil
+		}
+		for _, value := range s.Conditions[i].Values {
+			prefix, _ := entity.LiteralPrefix(policy.ParsePattern(value.Value, true, d.HasVariables()))
+			prefixes = append(prefixes, cmp.Or(prefix, "/"))
+		}
+	}
+	return prefixes
 }
 
 // listGrants returns the policies and memberships of a user, group or role, and the sign-in role of an SSO user.

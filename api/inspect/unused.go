@@ -148,6 +148,9 @@ func findUnused(p *grant, known *nodeapi.LastUses, placed *placedUses, from iam.
 	}
 	last := map[string]iam.Day{}
 	x = v1.UnusedPolicy{Policy: p.name, ARN: p.arn}
+	if p.arn == "" {
+		x.Grant = describeGrant(p.name, p.document)
+	}
 	switch p.on.Kind {
 	case iam.KindUser:
 		x.User = p.on.Name

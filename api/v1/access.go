@@ -27,7 +27,9 @@ var (
 	ListUnusedAccess = Call[None, Unused]{list("GET /v1/unused-access", "doorward:ListUnusedAccess",
 		"list the policies in use that have permissions which were not used in `days` (default 90), or only one `policy`; an inline policy names its `user`, `group` or `role`. Each entry has the unused `actions`, and `document`, the policy without them. `complete` reports whether all usage in that period is known; accepts `search`", UnusedFor, OfPolicy)}
 	ListRefused = Call[None, Refused]{route("GET /v1/refused-requests", "doorward:ListRefusedRequests",
-		"list the newest requests that the sidecars denied, at most `limit`, optionally filtered by `user`, `bucket` and `id`. Each entry has `explain`, the body for `POST /v1/explain`, and `allow`, a policy that allows the request; `allowed_now` marks requests that would now be allowed with their recorded `conditions`, and `undetermined` lists what is not recorded if the result depends on it. After the time `complete_since`, the list has every request by the account's own users that a connected sidecar denied. If that field is absent, completeness is unknown. For a key of the caller's account, `credential` has its `kind`, `owner` and present `state`, and `denied_by_own_policy` marks a denial by the policy of the service account or session. `by_hour` counts the denied requests of the last 24 hours", Limit, OfUser, OfBucket, OfID)}
+		"list the newest requests that the sidecars denied, at most `limit`, optionally filtered by `user`, `bucket`, `id` and `search`. Each entry has `explain`, the body for `POST /v1/explain`, and `allow`, a policy that allows only that request; `allowed_now` marks requests that would now be allowed with their recorded `conditions`, and `undetermined` lists what is not recorded if the result depends on it. After the time `complete_since`, the list has every request by the account's own users that a connected sidecar denied. If that field is absent, completeness is unknown. For a key of the caller's account, `credential` has its `kind`, `owner` and present `state`, and `denied_by_own_policy` marks a denial by the policy of the service account or session. `by_hour` counts the denied requests of the last 24 hours", Limit, Marker, Search, OfUser, OfBucket, OfID)}
+	DraftPolicies = Call[DeniedIDs, Drafts]{question("POST /v1/refused-requests/drafts", "doorward:ListRefusedRequests",
+		"draft policies that allow the denied requests `ids`, which have one action and bucket. `exact` allows only those, and is absent if it would exceed the size limit of a policy. `wider` has a policy for each enclosing folder and for the bucket. Each draft is verified against each request; nothing is stored")}
 )
 
 // Caller describes the caller and the administrative actions that it is allowed to perform.
@@ -88,6 +90,8 @@ type Source struct {
 	Access  []string `json:"access,omitempty"` // the kinds of access that this source alone grants within the queried resource
 	Places  []string `json:"places,omitempty"` // the objects and folders (with a trailing slash) that it covers, unless it covers the whole bucket
 	Grant   bool     `json:"grant,omitempty"`  // it only grants access to this bucket, so [TakeAccess] revokes it
+	// FolderMarkers are the Places that end with a slash, but cover only the object with that key.
+	FolderMarkers []string `json:"folder_markers,omitempty"`
 }
 
 // Reach is the extent of one kind of access, with the statements that allow and deny it.
@@ -100,6 +104,7 @@ type Reach struct {
 	DeniedBy   *authz.StatementName `json:"denied_by,omitempty"`
 	LimitedBy  string               `json:"limited_by,omitempty"` // the policy type that does not allow it
 	Incomplete bool                 `json:"incomplete,omitempty"`
+	Partial    bool                 `json:"partial,omitempty"` // conditional access covers only some objects
 	Expires    string               `json:"expires,omitempty"` // when the policy of AllowedBy stops allowing access
 }
 
@@ -183,6 +188,8 @@ type Explanation struct {
 	NeedsFilePermissions bool `json:"needs_file_permissions,omitempty"`
 	// Credential is the access key that was evaluated. It is nil for a user, group or role.
 	Credential *Credential `json:"credential,omitempty"`
+	// Grants describes the unexpired grants among the closest matches, by the name of the policy.
+	Grants map[string]*GrantedPlace `json:"grants,omitempty"`
 }
 
 // RefusedRequest is a request that a sidecar denied.
@@ -238,6 +245,35 @@ type Refused struct {
 	CompleteSince string `json:"complete_since,omitempty"`
 	// Hours counts the denied requests of the last 24 hours, by the start of the hour. Hours without any are omitted.
 	Hours map[string]int `json:"by_hour,omitempty"`
+	// Marker continues the list, if older requests may match.
+	Marker string `json:"marker,omitempty"`
+}
+
+// DeniedIDs names denied requests.
+type DeniedIDs struct {
+	IDs []string `json:"ids" audit:"kept"`
+}
+
+// Drafts are policies that allow some denied requests.
+type Drafts struct {
+	Exact        json.RawMessage `json:"exact,omitempty"`        // allows only those requests; absent if it is too large to store
+	Wider        []WiderDraft    `json:"wider"`                  // from the innermost folder to the whole bucket
+	Undetermined []string        `json:"undetermined,omitempty"` // see [RefusedRequest]
+}
+
+// WiderDraft is a policy for a folder or bucket that contains the denied requests.
+type WiderDraft struct {
+	Bucket string          `json:"bucket"`
+	Prefix string          `json:"prefix,omitempty"`
+	Access []string        `json:"access,omitempty"` // set if Policy is that of a [Grant]
+	Policy json.RawMessage `json:"policy"`
+}
+
+// GrantedPlace describes an inline policy that is an unedited grant.
+type GrantedPlace struct {
+	Access string `json:"access"`
+	Bucket string `json:"bucket"`
+	Prefix string `json:"prefix,omitempty"`
 }
 
 // OwnRefused lists the caller's newest denied requests.
@@ -266,6 +302,8 @@ type Held struct {
 	BucketUnknown bool `json:"bucket_unknown,omitempty"`
 	// UsedElsewhere is set if its actions were used in the last 90 days, but only on other resources. Earlier use is unknown.
 	UsedElsewhere bool `json:"used_elsewhere,omitempty"`
+	// Grant is set if the policy is a grant.
+	Grant *GrantedPlace `json:"grant,omitempty"`
 }
 
 // Review is a page of an access review.
@@ -287,6 +325,7 @@ type UnusedPolicy struct {
 	Actions  []UnusedEntry `json:"actions"`
 	People   bool          `json:"people,omitempty"`   // LDAP users have it, and their usage is not fully known
 	Document string        `json:"document,omitempty"` // the policy without the unused actions; empty if none were used
+	Grant    *GrantedPlace `json:"grant,omitempty"`    // set if the policy is a grant
 }
 
 // UnusedEntry is an action or pattern as it appears in a policy.

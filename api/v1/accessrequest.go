@@ -42,7 +42,7 @@ type AccessRequest struct {
 	SignIn *UserSignIn `json:"sign_in,omitempty"` // identifies an SSO user, who can choose the first part of User
 	DN     string      `json:"dn,omitempty"`      // identifies an LDAP user
 
-	Status  string  `json:"status"` // pending, approved, denied, withdrawn or ended
+	Status  string  `json:"status"` // pending, expired (before a decision), approved, denied, withdrawn or ended
 	By      iam.ARN `json:"by,omitempty"`
 	Changed string  `json:"changed,omitempty"`
 	Answer  string  `json:"answer,omitempty"`
@@ -55,6 +55,8 @@ type AccessRequest struct {
 	Today  map[string]Reach `json:"today,omitempty"`  // the user's current access to the resource
 	After  map[string]Reach `json:"after,omitempty"`  // the access after approval, which policies can still deny
 	Others []string         `json:"others,omitempty"` // users, groups and roles who have the same access
+	// Retained lists the kinds of an approved access that the user would still have after its revocation, at least in part.
+	Retained []string `json:"retained,omitempty"`
 }
 
 // AccessRequests lists the access requests that concern the caller.

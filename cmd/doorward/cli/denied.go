@@ -58,7 +58,7 @@ operator's account. Other accounts (tenants) do not see them.`,
 	flags.StringVar(&bucket, "bucket", "", "only requests for the bucket `NAME`")
 	flags.IntVar(&limit, "limit", 100, "`NUMBER` of requests, at most 1000")
 	flags.StringVar(&explain, "explain", "", "explain the denied request `ID`")
-	flags.StringVar(&allow, "allow", "", "print a policy that allows the denied request `ID`, to be reviewed")
+	flags.StringVar(&allow, "allow", "", "print a policy that allows only the denied request `ID`, to be reviewed")
 	cmd.MarkFlagsMutuallyExclusive("explain", "allow")
 	return cmd
 }
@@ -208,13 +208,25 @@ func (a *app) printAllowPolicy(ctx context.Context, c *client.Client, r *v1.Refu
 	} else if r.User != "" && strings.Contains(string(r.Principal), ":assumed-role/") {
 		a.say("The user made the request as %s. A policy of that role applies to all its sessions.", r.Principal)
 	}
-	if prefix, isRecorded := r.Conditions["s3:prefix"]; strings.HasPrefix(r.Action, "s3:ListBucket") && !isRecorded {
-		a.say("Warning: the folder is not recorded, so the policy allows listing the whole bucket.")
-	} else if strings.HasPrefix(r.Action, "s3:ListBucket") && strings.Join(prefix, "") == "" {
-		a.say("Warning: the request had no prefix, so the policy allows listing the whole bucket.")
+	if strings.HasPrefix(r.Action, "s3:ListBucket") {
+		a.warnOfListing(r)
 	}
 	a.warnOfDroppedConditions(ctx, c, r)
 	return a.text(indented(string(r.Allow)))
+}
+
+// warnOfListing reports if the drafted policy allows listing more than one folder.
+func (a *app) warnOfListing(r *v1.RefusedRequest) {
+	values, isRecorded := r.Conditions[policy.S3Prefix.String()]
+	switch prefix := strings.Join(values, ""); {
+	case !isRecorded:
+		a.say("Warning: the folder is not recorded, so the policy allows listing the whole bucket.")
+	case slices.Equal(r.Conditions[policy.S3Delimiter.String()], []string{"/"}):
+	case prefix == "":
+		a.say("Warning: the request had no prefix, so the policy allows listing the whole bucket.")
+	default:
+		a.say("Warning: the policy allows listing all keys that begin with %q, in any folder.", prefix)
+	}
 }
 
 // adviseGroups names the groups that can get the policy for an SSO user.
