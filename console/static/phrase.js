@@ -97,6 +97,7 @@ const sentences = {
   "GET /v1/history": () => "read the log of changes",
   "GET /v1/access-log": () => "read the log of requests",
   "GET /v1/refused-requests": () => "read the denied requests",
+  "POST /v1/refused-requests/drafts": () => "prepared a policy for denied requests",
   ChangePassword: () => "changed the console password",
   DeleteLoginProfile: (p) => `deleted the console password of ${subjectOf(p) || "the caller"}`,
   GenerateCredentialReport: () => "generated the credential report",

@@ -7,24 +7,29 @@ import { replayOf } from "./components/replay.js";
 import { dialog } from "./form.js";
 import { icon } from "./icons.js";
 import { button, element, link, listed, tell, when } from "./view.js";
+import { describeMarker } from "./words.js";
 
 // ways are what can be done with a bucket, by the word of the store.
 export const ways = { read: "Read", write: "Upload", delete: "Delete", administer: "Manage" };
-const doing = { read: "read", write: "upload", delete: "delete", administer: "manage" };
+const doing = { list: "list files", read: "read", write: "upload", delete: "delete", administer: "manage" };
 const actions = { read: "s3:GetObject", write: "s3:PutObject", delete: "s3:DeleteObject", administer: "s3:PutBucketPolicy" };
 const filePermissions = "the file permissions allow it"; // a condition of the store
 
 export const reaches = (access, way) => !!access[way] && access[way].reach !== "no";
-const names = (some) => listed(Object.keys(ways).filter((way) => some.includes(way)).map((way) => doing[way]));
+export const hasAccess = (access) => Object.keys(doing).some((way) => reaches(access, way));
+
+// names lists some ways. Reading implies listing.
+const names = (some) => listed(Object.keys(doing).filter((way) => some.includes(way) && !(way === "list" && some.includes("read"))).map((way) => doing[way]));
 
 // said are the ways as a text, such as "read and upload".
-export const said = (access) => names(Object.keys(ways).filter((way) => reaches(access, way))) || "nothing";
+export const said = (access) => names(Object.keys(doing).filter((way) => reaches(access, way))) || "nothing";
 
 // marks are a cell for each way in a bucket, a folder or a file. Each tells why, if whose is somebody that the store can explain.
 export const marks = (access, place, whose, sources = []) => Object.keys(ways).map((way) => {
-  const { reach = "no", conditions = [] } = access[way] || {}, kind = reach === "all" ? "" : reach === "no" ? "no" : "part";
+  if (way === "read" && !reaches(access, way) && reaches(access, "list")) return listOnly();
+  const { reach = "no", conditions = [], partial } = access[way] || {}, kind = reach === "all" ? "" : reach === "no" ? "no" : "part";
   const conditional = conditions.join() === "aws:CurrentTime" ? "temporary" : "conditional";
-  const limit = { part: "partial", conditional }[reach];
+  const limit = { part: "partial", conditional: partial ? `partial, ${conditional}` : conditional }[reach];
   const files = conditions.includes(filePermissions) ? ", if " + filePermissions : "";
   const text = ways[way] + (limit ? ` (${limit}${files})` : "");
   const word = limit && element("small", { "aria-hidden": "true" }, limit); // for wide screens, which hide the text
@@ -34,6 +39,9 @@ export const marks = (access, place, whose, sources = []) => Object.keys(ways).m
   made.append(icon("check"), element("span", {}, text), word || "");
   return made;
 });
+
+const listOnly = () => element("span", { class: "can part", title: "Can list file names, but not download" },
+  icon("check"), element("span", {}, "List only"), element("small", { "aria-hidden": "true" }, "list only"));
 
 // within is the bucket, or a file in a place to which some of the sources give access.
 function within(way, place, sources) {
@@ -54,14 +62,16 @@ const until = (source) => source.expires && [", until ", when(source.expires)];
 function groupAlike(sources) {
   const alike = new Map();
   for (const source of sources.filter(({ grant }) => grant)) {
-    const key = JSON.stringify([source.places, source.expires]);
+    const key = JSON.stringify([source.places, source.folder_markers, source.expires]);
     alike.set(key, [...(alike.get(key) || []), source]);
   }
   return [...alike.values()];
 }
 
+const listPlaces = ({ places, folder_markers: markers = [] }) => listed(places.map((place) => (markers.includes(place) ? describeMarker(place) : place)), 3);
+
 function describeAlike(some, namesAccess) {
-  const [{ places }] = some, where = places ? `only ${listed(places, 3)}` : "granted directly";
+  const where = some[0].places ? `only ${listPlaces(some[0])}` : "granted directly";
   const whole = namesAccess ? `${names(some.flatMap(({ access }) => access))}: ${where}` : where;
   return [whole[0].toUpperCase() + whole.slice(1), until(some[0])];
 }
@@ -76,7 +86,7 @@ export function origin(sources = []) {
   return [...given, ...rest].flatMap((part, i) => (i ? ["; ", part] : [part]));
 }
 
-const through = (sources) => listed([...new Set(sources.map(({ has, what, grant, places }) => (grant && `the grant for ${places ? listed(places, 3) : "the whole bucket"}` || { group: `the group ${what}`, role: `the role ${what}`, "bucket policy": "the bucket policy" }[has] || `the policy ${what}`)))]);
+const through = (sources) => listed([...new Set(sources.map(({ has, what, grant, ...source }) => (grant && `the grant for ${source.places ? listPlaces(source) : "the whole bucket"}` || { group: `the group ${what}`, role: `the role ${what}`, "bucket policy": "the bucket policy" }[has] || `the policy ${what}`)))]);
 
 // now asks what somebody may do with a bucket at this moment.
 const now = async (kind, name, bucket) =>
@@ -96,7 +106,7 @@ export function takeAway(kind, name, bucket, sources, again) {
   const sentence = ({ grants, out, kept }) => {
     if (!grants.length && !out.length) return "Choose what to revoke.";
     if (!kept.length) return `${name} loses access to the bucket immediately. This also applies to the service accounts and links of ${name}.`;
-    const stays = names(kept.flatMap(({ access = [] }) => access)) || "list files";
+    const stays = names(kept.flatMap(({ access = [] }) => access));
     return `${name} can still ${stays} through ${through(kept)}.`;
   };
   const changes = (box) => {

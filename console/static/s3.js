@@ -33,7 +33,10 @@ const send = (method, url, headers, body, { progress, signal } = {}) => new Prom
 // uncached bypasses the browser's cache, which XMLHttpRequest cannot do. A move relies on the current state of an object, and the cache
 // rewrites a Range header after it was signed.
 const uncached = (method, url, headers) => fetchRead(url, { method, headers, cache: "no-store", credentials: "omit" })
-  .then(async (response) => ({ status: response.status, headers: response.headers, responseText: await response.text() }))
+  .then(async (response) => {
+    const bytes = await response.arrayBuffer();
+    return { status: response.status, headers: response.headers, bytes, responseText: new TextDecoder().decode(bytes) };
+  })
   .catch(() => { throw silent(); });
 
 /**

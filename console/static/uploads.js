@@ -67,7 +67,7 @@ let all; // that were begun since nothing was under way
 
 export const isUploading = () => !!all?.jobs.some((job) => !job.ended);
 
-// upload stores files, each with its bucket and key, and returns once none is under way.
+// upload stores files, each with its bucket and key. Once none is under way, the panel gets the event "uploaded" with these files.
 export async function upload(files) {
   if (all?.stop.signal.aborted) all = undefined;
   all ||= { jobs: [], done: 0, failed: [], stop: new AbortController() };
@@ -86,6 +86,7 @@ export async function upload(files) {
     show();
   }));
   if (mine.jobs.every((job) => job.ended)) removeEventListener("beforeunload", stay);
+  panel.dispatchEvent(new CustomEvent("uploaded", { detail: files }));
 }
 
 // stop ends all uploads, and forgets them.

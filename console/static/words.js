@@ -12,6 +12,9 @@ export const deed = (action) => deeds[action] || `${action.replace(/^\w+:/, "").
 // placeOf is a bucket, folder or file as people write it.
 export const placeOf = (resource = "") => resource.replace(/^arn:aws:s3:::/, "").replace(/^\*$/, "");
 
+// describeMarker names the object that stands for a folder, so that it is not taken for the folder's contents.
+export const describeMarker = (path) => `${path} (the folder without its files)`;
+
 const faults = {
   SignatureDoesNotMatch: "The secret key was wrong.", InvalidAccessKeyId: "The access key was unknown, disabled or expired.", ExpiredToken: "The session had expired.", InvalidClientTokenId: "The session no longer existed.",
   RequestTimeTooSkewed: "The clock of the client was wrong.", InvalidToken: "The session had ended, or its token was wrong.", QuotaExceeded: "The bucket or its account was full.", SlowDown: "Too many requests at once.",
@@ -39,10 +42,14 @@ export function reason({ reason: text = "", policy, code, principal, access_key_
 }
 
 // grantOf reads the name of a policy that gives access to a bucket, such as grant-read@photos+2026+, with =ID at the end if an access request created it.
+// The name has only a hash of some folders, which become "…".
 export const grantOf = (policy = "") => {
   const [, access, bucket, folder = ""] = /^grant-(\w+)@([^+=]+)(?:\+([^=]*))?(?:=\w+)?$/.exec(policy) || [];
-  return bucket && { access, bucket, folder: folder.replaceAll("+", "/") };
+  return bucket && { access, bucket, folder: /[^+]$/.test(folder) ? "…" : folder.replaceAll("+", "/") };
 };
+
+// pathOf is the bucket or folder of a grant that the store has described.
+export const pathOf = ({ bucket, prefix }) => (prefix ? `${bucket}/${prefix}` : bucket);
 
 // given are the kinds of access as what somebody may do to a bucket.
 export const given = { read: "read", write: "upload to", delete: "delete from", versions: "read earlier versions in" };

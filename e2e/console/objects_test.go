@@ -233,7 +233,7 @@ func useFolders(t *testing.T, s store) {
 	b.see("Your session is no longer valid") // it ended when she was disabled
 	b.fill("Secret key", "Correct-Horse-7")
 	b.press("Continue")
-	b.see("No links to this file.")
+	b.see("You have no links to this file.")
 	if status, text := get(); status != 403 {
 		t.Errorf("the link is ended, and gets %d %s", status, text)
 	}

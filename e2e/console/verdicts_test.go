@@ -62,7 +62,7 @@ func TestListsAndChecksAgreeWithTheGateway(t *testing.T) {
 		b.wantListed([]string{"temporary"}, "whole", "folder")
 		b.fill("Show", "idle")
 		b.fill("Search by name", "whole")
-		b.wantListed([]string{"other", "Not in 90 days"}, "docs")
+		b.wantListed([]string{"other", "Not since it was granted"}, "docs")
 		b.review("review-unused")
 		for want, args := range map[string][]string{
 			`grant-read@other +never +not in 90 days`: {"review"}, `grant-read@other +1 +s3:GetObject .* whole`: {"policy", "unused"},

@@ -2,7 +2,7 @@
 
 import { may, might, v1 } from "../api.js";
 import { face } from "../icons.js";
-import { marks, origin, reaches, takeAway, ways } from "../reach.js";
+import { hasAccess, marks, origin, takeAway, ways } from "../reach.js";
 import { table } from "../table.js";
 import { button, element, empty, link, named, note, section } from "../view.js";
 import { give } from "./give.js";
@@ -26,7 +26,7 @@ export const buckets = (title, kind, name) => section(title, async (again) => {
     const found = [];
     do {
       const page = await v1("GET", path, { parameters: { MaxItems: pageSize, Marker } });
-      const accessible = page.buckets.filter(({ access }) => Object.keys(ways).some((way) => reaches(access, way)));
+      const accessible = page.buckets.filter(({ access }) => hasAccess(access));
       hasAll ||= accessible.some(({ bucket }) => bucket === "*");
       found.push(...(hasAll ? page.buckets : accessible));
       Marker = page.marker;

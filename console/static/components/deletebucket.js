@@ -1,16 +1,19 @@
 // The dialog that deletes a bucket, together with the grants that would apply to a new bucket with its name.
 
-import { all, list, might, v1 } from "../api.js";
+import { might, v1 } from "../api.js";
 import { dialog } from "../form.js";
 import { s3 } from "../s3.js";
 import { go, listed } from "../view.js";
-import { maySee } from "./holders.js";
+import { listHolders, maySee } from "./holders.js";
 import { forget } from "./pickers.js";
 
 /** @typedef {{kind: string, name: string, sources?: {grant?: boolean}[]}} Holder */
 
 /** @type {Record<string, string>} */
 const permissions = { user: "iam:DeleteUserPolicy", group: "iam:DeleteGroupPolicy", role: "iam:DeleteRolePolicy" };
+
+const notEmpty = "The bucket is not empty. If it has had versioning, also choose Deleted files in its list of files, "
+  + "and delete those permanently.";
 
 /** @param {Holder[]} holders */
 const names = (holders) =>
@@ -22,7 +25,7 @@ const names = (holders) =>
  * @returns {Promise<Holder[]>}
  */
 async function listGrantees(bucket) {
-  const holders = await all(list(["access"], "principals", { resource: `s3://${bucket}`, show: "direct" }));
+  const holders = await listHolders(bucket);
   return holders.filter(({ kind, sources = [] }) => permissions[kind] && sources.some(({ grant }) => grant));
 }
 
@@ -47,7 +50,8 @@ export async function deleteBucket(bucket) {
   const revocable = grantees.filter(({ kind }) => might(permissions[kind]));
   return dialog({
     title: `Delete the bucket ${bucket}?`, verb: "Delete", danger: true, done: "Deleted.",
-    text: "The bucket must be empty. Its policy, links and approvers are deleted with it. This cannot be undone.",
+    text: "The bucket must be empty. Its policy, links and approvers are deleted with it, and its pending access "
+      + "requests are denied. This cannot be undone.",
     fields: revocable.length ? [{ name: "revoke", boxes: [["yes", "Also revoke the grants", true]] }] : [],
     request: ({ revoke = [] }) => ({ revoked: revoke.length ? revocable : [] }),
     sentence: ({ revoked }) => {
@@ -59,7 +63,9 @@ export async function deleteBucket(bucket) {
       ];
     },
     run: async ({ revoked }) => {
-      await s3("DELETE", bucket);
+      await s3("DELETE", bucket).catch((error) => {
+        throw error.code === "BucketNotEmpty" ? new Error(notEmpty) : error;
+      });
       const failed = await revokeAll(bucket, revoked);
       return { told: failed.length > 0 && `The grants of ${names(failed)} could not be revoked.` };
     },

@@ -3,7 +3,7 @@
 import { dialog } from "../form.js";
 import { table } from "../table.js";
 import { badge, code, element, note } from "../view.js";
-import { deed, describeImplicitDeny, given, grantOf, placeOf } from "../words.js";
+import { deed, describeImplicitDeny, given, pathOf, placeOf } from "../words.js";
 import { describeCredential } from "./credential.js";
 
 /** @type {Record<string, string>} */
@@ -26,19 +26,14 @@ export const statement = (by) =>
     ` statement ${by.index + 1}${by.sid ? ` (${by.sid})` : ""}${by.line ? `, line ${by.line}` : ""}`,
   ];
 
-/** @param {{bucket?: string, folder?: string}} record */
-const pathOf = ({ bucket, folder }) => bucket + (folder && "/" + folder);
-
 /**
  * miss says why a statement does not apply.
  * @param {Record<string, any>} m
  * @param {string} name
+ * @param {any} [grant] what the statement's policy grants
  */
-const miss = (m, name) => grantOf(m.statement.policy)
-  ? element("li", {},
-    `${name} can ${given[grantOf(m.statement.policy).access]} `,
-    code(pathOf(grantOf(m.statement.policy))),
-    ".")
+const miss = (m, name, grant) => grant
+  ? element("li", {}, `${name} can ${given[grant.access]} `, code(pathOf(grant)), ".")
   : element("li", {},
     code(m.statement.policy),
     m.element === "Action"
@@ -79,8 +74,10 @@ export function explained(x, name = "This caller") {
       because),
     x.credential && name !== "You" && note(describeCredential(x.credential)),
     x.told && note(x.told),
-    near.length > 0
-      && [element("h3", {}, "Closest matches"), element("ul", {}, near.slice(0, 3).map((m) => miss(m, name)))],
+    near.length > 0 && [
+      element("h3", {}, "Closest matches"),
+      element("ul", {}, near.slice(0, 3).map((m) => miss(m, name, x.grants?.[m.statement.policy]))),
+    ],
     element("details", {},
       element("summary", { class: "note" }, "Policy details"),
       table(["Layer", "Result", "Statement"], x.layers, (l) => [

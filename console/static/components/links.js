@@ -6,6 +6,7 @@ import { face } from "../icons.js";
 import { table } from "../table.js";
 import { fetchRead } from "../timeout.js";
 import { button, empty, go, lastUse, link, named, note, renew, section } from "../view.js";
+import { contains } from "../storage/paths.js";
 import { keyExpiry } from "./expiration.js";
 
 /** mayShare reports whether links of the caller exist: they belong to a user, and end with its rights. */
@@ -68,6 +69,21 @@ export async function share(bucket, key, type = "text/plain") {
   return renew();
 }
 
+/** @typedef {{access_key_id: string, user: string, resource: string}} Link */
+
+/**
+ * Returns all links into a bucket, or only the caller's own if the others are hidden or no bucket is given.
+ * @param {string} [bucket]
+ * @returns {Promise<Link[]>}
+ */
+export async function listLinks(bucket) {
+  if (sees() && bucket) return all(list(["links"], "links", { all: true, bucket }));
+  return mayShare() ? (await v1("GET", ["links"], { parameters: { bucket } })).links : [];
+}
+
+/** @param {Link} one */
+export const mayRevoke = ({ user }) => !sees() || user === who.user || might("doorward:DeleteServiceAccount");
+
 /**
  * links lists those to one file, or those into a bucket, or all: of everybody, for whom that is not hidden, or else the
  * caller's own.
@@ -83,17 +99,14 @@ export const links = (resource, bucket) => section(resource ? "Links to this fil
       "A link has the permissions of the user who created it. The root user and roles cannot create links.",
     );
   }
-  const found = every
-    ? await all(list(["links"], "links", { all: true, bucket: into }))
-    : (await v1("GET", ["links"], { parameters: { bucket: into } })).links;
-  const shown = found.filter((one) => !resource || one.resource === resource), own = ({ user }) => user === who.user;
+  const shown = (await listLinks(into)).filter((one) => !resource || contains(one.resource, resource));
   const none = empty(
     "link",
     "No links yet",
     "A link lets anyone download one file or a folder. Open the file, and choose Share.",
     bucket && button("Open the files", () => go("buckets", bucket)),
   );
-  if (!shown.length) return resource ? note("No links to this file.") : none;
+  if (!shown.length) return resource ? note(`${every ? "No" : "You have no"} links to this file.`) : none;
   const leads = (one) => {
     const [where, key] = one.resource.slice("s3://".length).split(/\/(.*)/s, 2);
     return link(
@@ -105,11 +118,11 @@ export const links = (resource, bucket) => section(resource ? "Links to this fil
     );
   };
   return table(["Target", ...(every ? ["Created by"] : []), "Expires", "Last used", ""], shown, (one) => [
-    resource ? "This file" : named(face("", "link"), leads(one)),
+    one.resource === resource ? "This file" : named(face("", "link"), leads(one)),
     ...(every ? [link(one.user, "users", one.user)] : []),
     keyExpiry(one),
     lastUse(one.last_used),
-    (!every || own(one) || might("doorward:DeleteServiceAccount")) && risky(
+    (!every || mayRevoke(one)) && risky(
       "Revoke",
       `the link to ${one.resource.split("/").filter(Boolean).pop()}`,
       "The link stops working immediately.",

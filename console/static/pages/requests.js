@@ -45,13 +45,25 @@ const refuse = (r, again) => dialog({
   run: ({ answer }) => v1("POST", on(r, "deny"), { body: { answer } }),
 });
 
+// revoke names the access that the user has from other sources.
+async function revoke(r, again) {
+  const { retained = [] } = await v1("GET", on(r)), name = r.own ? "You" : r.user;
+  const remains = retained.length > 0 && `${name} can still ${describeVerbs(retained)} ${place(r)}, at least in part, through other permissions.`;
+  return dialog({
+    title: "Revoke this access?", verb: "Revoke", danger: true, again, done: remains ? `Revoked. ${remains}` : "Done.", run: () => v1("DELETE", on(r)),
+    text: remains ? ["The permissions of this access request are revoked immediately.", element("p", { class: "warning" }, remains)] : `${name} ${r.own ? "lose" : "loses"} this access immediately.`,
+  });
+}
+
+const isUndecided = (r) => r.status === "pending" || r.status === "expired";
+
 const moods = { approved: "good", denied: "bad", pending: "warn" };
 const ended = (r) => r.status === "approved" && r.ends && Date.parse(r.ends) < Date.now();
 const became = (r) => [badge(ended(r) ? "expired" : r.status, ended(r) ? "" : moods[r.status]), r.by && note(r.status === "approved" && [r.ends ? ["until ", when(r.ends)] : "no expiration", ", "], `by ${r.by.split("/").pop()}`, r.answer && `: ${r.answer}`)];
 
-const tools = (r, again) => element("div", { class: "buttons" }, r.status === "pending" && r.decidable && [button("Approve", () => agree(r, again)), button("Deny", () => refuse(r, again), "plain")],
-  r.status === "pending" && r.own && risky("Withdraw", "the access request", "The access request can no longer be approved.", () => v1("DELETE", on(r)), again),
-  r.status === "approved" && !ended(r) && risky("Revoke", "this access", `${r.own ? "You lose" : `${r.user} loses`} this access immediately.`, () => v1("DELETE", on(r)), again));
+const tools = (r, again) => element("div", { class: "buttons" }, isUndecided(r) && r.decidable && [r.status === "pending" && button("Approve", () => agree(r, again)), button("Deny", () => refuse(r, again), "plain")],
+  isUndecided(r) && r.own && risky("Withdraw", "the access request", "The access request can no longer be approved.", () => v1("DELETE", on(r)), again),
+  r.status === "approved" && !ended(r) && button("Revoke", () => revoke(r, again), "danger"));
 
 // isLinked reports whether the address names a request, as that in a notification does.
 const isLinked = (r) => filters().get("id") === r.id;

@@ -22,7 +22,9 @@ const end = (r) => {
 
 const kinds = { all: ["All"], ending: ["With expiration", (r) => r.expires], idle: ["Not used", (r) => !r.last_used] };
 
-const describeUse = (r) => (r.used_elsewhere ? "Not in 90 days" : [lastUse(r.last_used), r.bucket_unknown && note("Used, bucket unknown")]);
+const isRecent = ({ since: granted }) => now() - Date.parse(granted) < 90 * 864e5;
+
+const describeUse = (r) => (r.used_elsewhere ? (isRecent(r) ? "Not since it was granted" : "Not in 90 days") : [lastUse(r.last_used), r.bucket_unknown && note("Used, bucket unknown")]);
 
 const describeGrant = (r) => [what(r), r.inherited_denies && note(`Limited by a Deny in ${r.inherited_denies}`)];
 
@@ -42,7 +44,7 @@ async function* records() {
 
 const isOwn = ({ kind, name }) => ({ user: name === who.user, group: ownGroups.has(name), role: who.arn.includes(`:assumed-role/${name}/`) })[kind];
 
-export const review = () => [title("Access"), note("All permissions of users, applications and groups. Select the permissions that are no longer needed, and revoke them."), finder({
+export const review = () => [title("Access"), note("All permissions of users, applications and groups. Select the permissions that are no longer needed, and revoke them. A permission that an undo has restored counts as granted at that time."), finder({
   titles: ["Principal", "Permission", "Granted", "Last used", "Expires"], headers: ["Who", "Has", "Since", "Last used", "Ends"], name: (r) => `${r.name}: ${r.what}`, kinds, file: "access-review", empty: "No permissions granted yet.",
   records,
   cells: (r) => [named(face(r.name, r.kind), link(r.name, pages[r.kind] || "users", r.name)), describeGrant(r), r.since ? since(r.since) : r.via ? `By the ${r.via}` : "", describeUse(r), describeExpiry(r)],

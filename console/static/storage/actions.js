@@ -3,6 +3,7 @@
 import { own } from "../api.js";
 import { objectsIn, s3 } from "../s3.js";
 import { downloadSelection } from "./download.js";
+import { findFileLinks } from "./filelinks.js";
 import { can } from "./guard.js";
 import { isFolder } from "./paths.js";
 import { runAll } from "./pool.js";
@@ -12,15 +13,21 @@ import { purgeDeleted, restoreDeleted } from "./versions.js";
 
 /** @typedef {import("./paths.js").Entry} Entry */
 /** @typedef {import("./guard.js").Access} Access */
+/** @typedef {import("./filelinks.js").FileLinks} FileLinks */
 
 /**
  * Deletes a file, or a folder with its contents.
  * @param {string} bucket
  * @param {string} key
+ * @param {FileLinks} links
  * @param {() => boolean} proceed
  */
-async function deleteEntry(bucket, key, proceed) {
-  const remove = (/** @type {Entry} */ entry) => own(() => s3("DELETE", bucket, entry.key));
+async function deleteEntry(bucket, key, links, proceed) {
+  const remove = async (/** @type {Entry} */ entry) => {
+    await own(() => s3("DELETE", bucket, entry.key));
+    const failure = await links.revoke(entry.key);
+    if (failure) throw new Error(`${entry.key} is deleted. ${failure}`);
+  };
   if (!isFolder(key)) return void await remove({ key });
   /** @type {Entry[]} */
   const markers = [];
@@ -48,17 +55,21 @@ export function selectionActions(bucket, access, reload) {
     [canMove, "Move", (entries) => moveOrCopy("Move", bucket, entries).then(after)],
     [canRead, "Copy", (entries) => moveOrCopy("Copy", bucket, entries).then(after)],
   ];
+  /** @type {FileLinks} */
+  let links; // those that the open dialog names
   const deletion = {
     verb: "Delete",
     danger: true,
     final: true,
     describe: async (/** @type {Entry[]} */ entries) => {
       const keys = entries.map(({ key }) => key);
+      links = await findFileLinks(bucket, keys);
       return (keys.some(isFolder) ? "Folders are deleted with all their contents. " : "")
+        + (links.warning && links.warning + " ")
         + await deleteWarning(bucket, keys);
     },
     /** @type {(entry: Entry, values: object, proceed: () => boolean) => Promise<void>} */
-    run: ({ key }, _, proceed) => deleteEntry(bucket, key, proceed),
+    run: ({ key }, _, proceed) => deleteEntry(bucket, key, links, proceed),
   };
   return [
     ...dialogs.filter(([isAllowed]) => isAllowed).map(([, verb, open]) => ({ verb, open, single: verb === "Rename" })),

@@ -8,11 +8,13 @@ import { s3 } from "../s3.js";
 import { panel } from "../uploads.js";
 import { button, element, facts, go, menu, note, section, size, when } from "../view.js";
 import { downloadFile } from "./download.js";
+import { findFileLinks } from "./filelinks.js";
 import { accessAt, accessDenied, can, missingPermissions } from "./guard.js";
 import { headObject } from "./objects.js";
 import { baseName, breadcrumbs, pageOf, parentOf } from "./paths.js";
 import { preview } from "./preview.js";
 import { metadataSection, tagsSection } from "./properties.js";
+import { publicAddress } from "./publicaccess.js";
 import { moveOrCopy, rename } from "./transferdialog.js";
 import { deleteWarning } from "./versioning.js";
 import { versionsSection } from "./versions.js";
@@ -33,15 +35,21 @@ function fileActions(bucket, entry, type, access) {
   const { key } = entry;
   const follow = (/** @type {import("./transferdialog.js").Result | undefined} */ result) =>
     result?.done && go(...pageOf(result.bucket, result.key));
-  const remove = async () => dialog({
-    title: `Delete ${baseName(key)}?`,
-    text: await deleteWarning(bucket, [key]),
-    verb: "Delete",
-    danger: true,
-    done: "Deleted.",
-    run: () => s3("DELETE", bucket, key),
-    again: () => go(...pageOf(bucket, parentOf(key))),
-  });
+  const remove = async () => {
+    const { warning, revoke } = await findFileLinks(bucket, [key]);
+    return dialog({
+      title: `Delete ${baseName(key)}?`,
+      text: [await deleteWarning(bucket, [key]), warning].filter(Boolean),
+      verb: "Delete",
+      danger: true,
+      done: "Deleted.",
+      run: async () => {
+        await s3("DELETE", bucket, key);
+        return { told: await revoke(key) };
+      },
+      again: () => go(...pageOf(bucket, parentOf(key))),
+    });
+  };
   return [
     button("Download", () => downloadFile(bucket, key), "main", "download"),
     mayShare() && button("Share", () => share(bucket, key, type), "", "link"),
@@ -77,6 +85,7 @@ export function fileView(bucket, key) {
     tools.replaceChildren(...fileActions(bucket, { key, size: head.size }, type, access));
     return [
       facts({ Size: size(head.size), Type: type, Modified: modified && when(new Date(modified).toISOString()) }),
+      maySee() && await publicAddress(bucket, key).catch(() => note("Could not check whether the file is public.")),
       // A browser cannot decode a range of a compressed file, for example.
       await preview(bucket, key, type, head.size).catch(() => note("No preview: the partial download failed.")),
       missing,

@@ -234,7 +234,13 @@ const chooseButton = ({ chooseFiles }) => chooseFiles && button("Choose files", 
 function emptyState(folder) {
   const { prefix, search, show } = folder;
   if (show.value) return note(search.value ? "No matches." : "No deleted files. They are kept only with versioning.");
-  const text = folder.chooseFiles ? "Drop files anywhere on this page, or choose them." : "It has no files yet.";
+  const text = element("span", {},
+    folder.chooseFiles ? "Drop files anywhere on this page, or choose them." : "It has no files.");
+  const mentionDeleted = async () => {
+    const { value: deleted } = await deletedEntries(folder.bucket, prefix).next();
+    if (deleted?.length) text.prepend("It still has deleted files: choose Deleted files above to see them. ");
+  };
+  if (!show.hidden) mentionDeleted().catch(() => text.prepend("Its deleted files could not be read. "));
   return empty("bucket", `This ${prefix ? "folder" : "bucket"} is empty`, text, chooseButton(folder));
 }
 

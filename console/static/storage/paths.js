@@ -41,3 +41,10 @@ export function breadcrumbs(bucket, key) {
   }
   return element("div", { class: "crumbs" }, parts);
 }
+
+/**
+ * Reports whether a key is the same as another, or is a folder above it.
+ * @param {string} key
+ * @param {string} other
+ */
+export const contains = (key, other) => key === other || key.endsWith("/") && other.startsWith(key);

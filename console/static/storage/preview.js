@@ -10,6 +10,22 @@ const textNames = /\.(txt|md|csv|log|json|ya?ml|toml|xml|html?|js|css|py|go|sh|c
 const textTypes = /^text\/|[/+](json|xml|yaml|toml|javascript|csv|x-sh)/;
 const maxTextBytes = 2 ** 16, maxImageBytes = 50e6;
 
+/** @param {number} byte */
+const isControl = (byte) => byte < 9 || byte > 13 && byte < 26;
+
+/**
+ * Returns the text of some bytes, or undefined if they are not UTF-8.
+ * @param {ArrayBuffer} bytes
+ * @param {boolean} isCut the bytes can end inside a character
+ */
+function decodeUTF8(bytes, isCut) {
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes, { stream: isCut });
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * @param {string} bucket
  * @param {string} key
@@ -24,12 +40,14 @@ export async function preview(bucket, key, type, length) {
     return image;
   }
   if (!textTypes.test(type) && !textNames.test(key)) return note(`No preview for ${type || "this type"}.`);
-  const { responseText } = await s3("GET", bucket, key, { headers: { range: `bytes=0-${maxTextBytes - 1}` } });
-  // The range can end inside a character.
-  const text = length > maxTextBytes ? responseText.replace(/\ufffd$/, "") : responseText;
-  if (text.includes("\0") || text.includes("\ufffd")) return note("No preview: the file is not text.");
+  const { bytes } = await s3("GET", bucket, key, { headers: { range: `bytes=0-${maxTextBytes - 1}` } });
+  const unicode = decodeUTF8(bytes, length > maxTextBytes), text = unicode ?? new TextDecoder("latin1").decode(bytes);
+  if (new Uint8Array(bytes).some(unicode ? (byte) => byte === 0 : isControl)) {
+    return note("No preview: the file is not text.");
+  }
   return [
     element("pre", { tabindex: 0, "aria-label": "Preview" }, text),
+    unicode === undefined && note("The file is not UTF-8. It is shown as Latin-1."),
     length > maxTextBytes && note(`The first ${size(maxTextBytes)} of ${size(length)}.`),
   ];
 }

@@ -1,8 +1,9 @@
 // Turns anonymous read access to a bucket on and off. It edits the bucket policy and keeps all other statements.
 
-import { bucketPolicy, may, mayCall, v1 } from "../api.js";
+import { bucketPolicy, may, mayCall, v1, who } from "../api.js";
 import { findFolder } from "../components/pickers.js";
-import { dialog } from "../form.js";
+import { dialog, given } from "../form.js";
+import { pathOf } from "../s3.js";
 import { asFolder, describeAccess } from "../sentence.js";
 import { badge, button, code, element, listed, note, refresh, section } from "../view.js";
 import { placeOf } from "../words.js";
@@ -70,6 +71,27 @@ export async function disablePublicAccess(bucket, again, only) {
   });
 }
 
+/**
+ * @param {string} bucket
+ * @param {string} key
+ */
+const addressOf = (bucket, key) => new URL(who.s3_url).origin + pathOf(bucket, key).replace(/^\/[^/]+$/, "$&/");
+
+/**
+ * Shows the address of a file if anonymous callers can download it.
+ * @param {string} bucket
+ * @param {string} key
+ */
+export async function publicAddress(bucket, key) {
+  const parameters = { resource: `s3://${bucket}/${key}`, kind: "everyone" };
+  const { principals: [everyone] } = await v1("GET", ["access"], { parameters });
+  const { reach = "no" } = everyone?.access.read || {};
+  return reach !== "no" && [
+    note(`Anyone can download this file from this address${reach === "all" ? "" : ", under conditions"}:`),
+    given("Public address", addressOf(bucket, key)),
+  ];
+}
+
 /** @param {string} bucket */
 const enablePublicAccess = (bucket) => dialog({
   title: `Enable public access to ${bucket}?`,
@@ -110,6 +132,7 @@ export const publicAccessSetting = (bucket) => section("Public access", async ()
     open.length
       ? [element("p", {}, badge("Enabled", "warn"), " The bucket policy allows anyone:"), describe(open, removal)]
       : element("p", {}, badge("Off"), " Only users with access, and their links, can open files."),
+    open.length > 0 && note("The address of a public file is ", code(addressOf(bucket, "")), " followed by its path."),
     isBlocked && note("A condition, a Deny statement or a public access block currently restricts this."),
     mayChange && element("div", { class: "buttons" }, change),
   ];

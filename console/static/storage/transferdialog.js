@@ -1,12 +1,14 @@
 // The dialogs that rename, move and copy files and folders.
 
+import { listHolders, maySee } from "../components/holders.js";
 import { dialog, wrong } from "../form.js";
 import { omittedEntries } from "../s3.js";
 import { csvOf, save, table } from "../table.js";
 import { button, element, listed, many, note, number, size } from "../view.js";
 import { folderChooser } from "./chooser.js";
+import { findFileLinks } from "./filelinks.js";
 import { accessAt, can, isAtSameServer } from "./guard.js";
-import { baseName, isFolder, parentOf } from "./paths.js";
+import { baseName, contains, isFolder, parentOf } from "./paths.js";
 import { planTransfer, runTransfer } from "./transfer.js";
 import { replaceWarning } from "./versioning.js";
 
@@ -22,7 +24,7 @@ const maxReported = 100; // rows in the report; the export has all
  */
 export const rename = (bucket, entry) => transferDialog(bucket, [entry], {
   verb: "Rename",
-  fields: [{ name: "name", label: "New name", value: baseName(entry.key), required: true, autofocus: true }],
+  makeFields: () => [{ name: "name", label: "New name", value: baseName(entry.key), required: true, autofocus: true }],
   locate: ({ name }) => {
     if (name.includes("/")) throw wrong("name", "A name cannot contain a slash. To change the folder, use Move.");
     const target = parentOf(entry.key) + checkPath(name, "name") + (isFolder(entry.key) ? "/" : "");
@@ -37,7 +39,7 @@ export const rename = (bucket, entry) => transferDialog(bucket, [entry], {
  */
 export const moveOrCopy = (verb, bucket, entries) => transferDialog(bucket, entries, {
   verb,
-  fields: folderChooser(bucket, parentOf(entries[0].key)),
+  makeFields: () => folderChooser(bucket, parentOf(entries[0].key)),
   locate: (values) => {
     const path = values.folder.replace(/^\/+|\/+$/g, ""), root = path && checkPath(path, "folder") + "/";
     return { destination: values.bucket.trim(), root, targetOf: (key) => root + key.slice(parentOf(key).length) };
@@ -59,7 +61,7 @@ export function checkPath(path, field) {
 /**
  * @typedef {object} Question
  * @property {"Rename" | "Move" | "Copy"} verb
- * @property {object[]} fields
+ * @property {() => object[]} makeFields is called just before the dialog opens
  * @property {(values: Record<string, string>) => {
  *   destination: string, root: string, targetOf: (key: string) => string}} locate
  */
@@ -71,12 +73,16 @@ export function checkPath(path, field) {
  * @param {Question} question
  * @returns {Promise<Result | undefined>} undefined if nothing was changed
  */
-async function transferDialog(bucket, entries, { verb, fields, locate }) {
+async function transferDialog(bucket, entries, { verb, makeFields, locate }) {
   const past = { Rename: "renamed", Move: "moved", Copy: "copied" }[verb];
   const bar = element("progress", { hidden: true, "aria-label": "Progress" });
+  const keys = entries.map(({ key }) => key);
+  const links = verb === "Copy" ? undefined : await findFileLinks(bucket, keys);
+  const warnings = links ? [links.warning, await describeStayingAccess(bucket, keys)].filter(Boolean) : [];
   const result = await dialog({
     title: `${verb} ${entries.length === 1 ? baseName(entries[0].key) : many(entries.length, "item")}`,
-    fields: [...fields, { part: bar }],
+    text: warnings.map((warning) => element("p", { class: "warning" }, warning)),
+    fields: [...makeFields(), { part: bar }],
     verb,
     run: async (values, progress) => {
       const { destination, root, targetOf } = locate(values);
@@ -97,12 +103,30 @@ async function transferDialog(bucket, entries, { verb, fields, locate }) {
         Object.assign(bar, { hidden: false, max: total + files.length || 1, value: bytes + finished });
         return progress(`${number(finished)} of ${many(files.length, "file")}, ${size(bytes)} of ${size(total)}`);
       });
-      const told = outcome.left.length ? "" : `${files.length ? many(outcome.done, "file") : "Folder"} ${past}.`;
+      const messages = [!outcome.left.length && `${files.length ? many(outcome.done, "file") : "Folder"} ${past}.`];
+      const left = new Set(outcome.left.map(({ key }) => key));
+      for (const { key } of files) if (links && !left.has(key)) messages.push(await links.revoke(key));
+      const told = messages.filter(Boolean).join(" ");
       return { ...outcome, bucket: destination, key: selected[0].target, told };
     },
   });
   if (result?.left.length) await reportLeft(result, past);
   return result;
+}
+
+/**
+ * Warns that permissions name paths, so they do not follow a moved file or folder.
+ * @param {string} bucket
+ * @param {string[]} keys
+ */
+async function describeStayingAccess(bucket, keys) {
+  const isMoved = (/** @type {string} */ place) => keys.some((key) => contains(key, place));
+  const holders = maySee() ? await listHolders(bucket).catch(() => []) : [];
+  const names = holders.filter(({ sources = [] }) => sources.some(({ places = [] }) => places.some(isMoved)))
+    .map(({ name }) => name);
+  const folders = keys.some(isFolder) && "Grants, folder links and public access stay with the old folder name.";
+  const losses = names.length > 0 && `The permissions of ${listed(names, 5)} name the old path, and do not move.`;
+  return [losses, folders].filter(Boolean).join(" ");
 }
 
 /**

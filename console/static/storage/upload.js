@@ -2,7 +2,7 @@
 
 import { dialog } from "../form.js";
 import { mayList, objectsIn } from "../s3.js";
-import { dropped, upload } from "../uploads.js";
+import { dropped, panel, upload } from "../uploads.js";
 import { element, listed, many, tell } from "../view.js";
 import { replaceWarning } from "./versioning.js";
 
@@ -70,7 +70,7 @@ function acceptDrops(part, accept) {
  * @param {HTMLElement} view
  * @param {string} bucket
  * @param {string} prefix
- * @param {() => void} reload is called after an upload
+ * @param {() => void} reload is called after each upload into the folder, including a retry
  */
 export function enableUploads(view, bucket, prefix, reload) {
   const start = async (/** @type {Upload[]} */ uploads) => {
@@ -78,8 +78,15 @@ export function enableUploads(view, bucket, prefix, reload) {
     const existing = await existingNames(bucket, prefix, uploads);
     if (existing?.length !== 0 && !await confirmReplace(bucket, existing)) return;
     await upload(uploads.map(({ file, path }) => ({ file, bucket, key: prefix + path })));
-    if (view.isConnected) reload();
   };
+  /** @type {(file: {bucket: string, key: string}) => boolean} */
+  const isHere = (file) => file.bucket === bucket && file.key.startsWith(prefix);
+  /** @type {(event: any) => void} */
+  function refresh({ detail: files }) {
+    if (!view.isConnected) panel.removeEventListener("uploaded", refresh);
+    else if (files.some(isHere)) reload();
+  }
+  panel.addEventListener("uploaded", refresh);
   const report = (/** @type {Error} */ error) => tell(error.message);
   const chooser = (/** @type {object} */ attributes) => {
     const input = element("input", { type: "file", hidden: true, ...attributes });
