@@ -52,8 +52,8 @@ func (g *guard) bucket(e *effect.Effect) error {
 	return g.bucketPolicy(was, is, e.Aspect == effect.Named)
 }
 
-// bucketOfDependent returns the bucket of the link or the approvers that an effect deletes, or of the access request that it denies.
-// It returns nil for any other effect.
+// bucketOfDependent returns the bucket of the link or the approvers that an effect deletes, or of the pending access request that
+// it denies. It returns nil for any other effect.
 func (g *guard) bucketOfDependent(e *effect.Effect) *iam.Bucket {
 	was, name := &e.Record.Before, ""
 	link := was.ServiceAccount
@@ -61,7 +61,7 @@ func (g *guard) bucketOfDependent(e *effect.Effect) *iam.Bucket {
 		link, _ = g.View.ServiceAccount(was.AccessKey.ID)
 	}
 	switch is := e.Record.After.AccessRequest; {
-	case was.AccessRequest != nil && is != nil && is.Status == iam.RequestDenied:
+	case was.AccessRequest != nil && was.AccessRequest.Status == iam.RequestPending && is != nil && is.Status == iam.RequestDenied:
 		name = is.Bucket
 	case !e.Record.Deletes():
 	case was.Approvers != nil:
