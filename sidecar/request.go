@@ -96,6 +96,8 @@ type Request struct {
 	ScreensACLs bool
 	// Running is the credential of a request that was allowed at MinIndex; see [protocol.Check].
 	Running protocol.Provenance
+	// Folders are permissions that the request needs beside its own.
+	Folders []protocol.Folder
 
 	client *keeper // of a client on a socket; nil: the program that holds the authorizer
 }

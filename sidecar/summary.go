@@ -58,6 +58,9 @@ func (i *inquiry) recordAccess(action, resource string, owner iam.AccountID, ser
 // recordNeeds records the needs of a request that is allowed as a whole. b is the bucket of the last need.
 func (i *inquiry) recordNeeds(needs []s3.Need, b *bucket) {
 	serverPolicy := i.keeper.known.Load()
+	if len(i.request.Folders) > 0 {
+		i.recordFolders()
+	}
 	for at := range needs {
 		n, owner := &needs[at], b.owner
 		if len(needs) > 1 && n.Bucket != b.name {

@@ -13,6 +13,7 @@ func (q *Question) Objects(who *authz.Identity, action string) (resources []stri
 	q.reader.Open = q.isOpen
 	q.context.Reset()
 	who.Describe(&q.context)
+	q.context.SetOwner(q.owner)
 	policies := who.Policies
 	policies.Resource = q.policy
 	own := q.reader.Read(policies).On(q.bucket)

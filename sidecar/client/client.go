@@ -50,6 +50,9 @@ var ErrProtocol = errors.New("sidecar violated the protocol")
 // slow down: 503 SlowDown.
 var ErrBusy = errors.New("too many requests are waiting for the sidecar")
 
+// ErrUnsupported is returned for a check with folders if the sidecar is too old to evaluate them.
+var ErrUnsupported = errors.New("the sidecar does not support this request")
+
 // Client asks one sidecar. It is safe for use by many goroutines.
 type Client struct {
 	config Config
@@ -97,7 +100,7 @@ func (c *Client) Close() error {
 // Check asks about one request.
 func (c *Client) Check(ctx context.Context, q *protocol.Check) (protocol.Answer, error) {
 	var answer protocol.Answer
-	err := c.do(ctx, protocol.TypeCheck, 1, 1, q.Append, func(k *call) error {
+	err := c.doWith(ctx, featuresOf(q), protocol.TypeCheck, 1, 1, q.Append, func(k *call) error {
 		_, err := k.items.NextAnswer(&k.answer)
 		answer = k.answer
 		return err
@@ -122,7 +125,11 @@ func (c *Client) CheckAll(ctx context.Context, questions []protocol.Check, answe
 		}
 		return b, nil
 	}
-	err := c.do(ctx, protocol.TypeCheck, len(questions), len(questions), write, readAll(answers))
+	var needed protocol.Feature
+	for i := range questions {
+		needed |= featuresOf(&questions[i])
+	}
+	err := c.doWith(ctx, needed, protocol.TypeCheck, len(questions), len(questions), write, readAll(answers))
 	if err != nil {
 		clear(answers)
 	}
@@ -138,7 +145,7 @@ func (c *Client) CheckEach(ctx context.Context, q *protocol.Check) ([]protocol.A
 	one := *q
 	one.Each = true
 	var answers []protocol.Answer
-	err := c.do(ctx, protocol.TypeCheck, 1, anyNumber, one.Append, func(k *call) error {
+	err := c.doWith(ctx, featuresOf(q), protocol.TypeCheck, 1, anyNumber, one.Append, func(k *call) error {
 		answers = make([]protocol.Answer, k.items.Left())
 		return readAll(answers)(k)
 	})
@@ -303,6 +310,19 @@ func FromHTTP(r *http.Request) protocol.Check {
 // do sends one request and reads its answers. If the connection breaks before the
 // answer, it asks once more, on a connection made since: to ask again changes nothing.
 func (c *Client) do(ctx context.Context, t protocol.Type, items, answers int, write func([]byte) ([]byte, error), read func(*call) error) error {
+	return c.doWith(ctx, 0, t, items, answers, write, read)
+}
+
+// featuresOf returns the features without which a sidecar would allow too much.
+func featuresOf(q *protocol.Check) protocol.Feature {
+	if len(q.Folders) > 0 {
+		return protocol.FeatureFolders
+	}
+	return 0
+}
+
+// doWith is do for a request that needs features.
+func (c *Client) doWith(ctx context.Context, needed protocol.Feature, t protocol.Type, items, answers int, write func([]byte) ([]byte, error), read func(*call) error) error {
 	deadline := time.Now().Add(c.config.Timeout)
 	if d, ok := ctx.Deadline(); ok && d.Before(deadline) {
 		deadline = d
@@ -310,17 +330,20 @@ func (c *Client) do(ctx context.Context, t protocol.Type, items, answers int, wr
 	// Both times in one slot: its broken connection is replaced, whereas those of the
 	// other slots may be as old and break alike.
 	s := &c.slots[int(c.turn.Add(1))%len(c.slots)]
-	err := c.attempt(ctx, s, deadline, t, items, answers, write, read)
+	err := c.attempt(ctx, s, deadline, needed, t, items, answers, write, read)
 	if _, broken := errors.AsType[*brokenError](err); broken && ctx.Err() == nil && time.Now().Before(deadline) {
-		err = c.attempt(ctx, s, deadline, t, items, answers, write, read)
+		err = c.attempt(ctx, s, deadline, needed, t, items, answers, write, read)
 	}
 	return err
 }
 
-func (c *Client) attempt(ctx context.Context, s *slot, deadline time.Time, t protocol.Type, items, answers int, write func([]byte) ([]byte, error), read func(*call) error) error {
+func (c *Client) attempt(ctx context.Context, s *slot, deadline time.Time, needed protocol.Feature, t protocol.Type, items, answers int, write func([]byte) ([]byte, error), read func(*call) error) error {
 	conn, err := c.conn(ctx, s, deadline)
 	if err != nil {
 		return err
+	}
+	if conn.granted&needed != needed {
+		return ErrUnsupported
 	}
 	call := calls.Get().(*call)
 	defer calls.Put(call)

@@ -22,6 +22,7 @@ import (
 // to be read: what the socket does not take at once is written in the background.
 type conn struct {
 	net     net.Conn
+	granted protocol.Feature
 	brief   protocol.Flags
 	most    uint32        // bytes of a request
 	timeout time.Duration // for the sidecar to take what is sent
@@ -134,7 +135,7 @@ func dial(ctx context.Context, config *Config, by time.Time) (*conn, error) {
 }
 
 func (c *conn) greet(ctx context.Context, config *Config, by time.Time) error {
-	hello := protocol.Hello{MinVersion: protocol.MinVersion, MaxVersion: protocol.Version, Client: config.Name, Features: protocol.FeatureSigningKey | protocol.FeatureLong}
+	hello := protocol.Hello{MinVersion: protocol.MinVersion, MaxVersion: protocol.Version, Client: config.Name, Features: protocol.FeatureSigningKey | protocol.FeatureLong | protocol.FeatureFolders}
 	if config.Brief {
 		hello.Features |= protocol.FeatureBrief
 	}
@@ -152,6 +153,7 @@ func (c *conn) greet(ctx context.Context, config *Config, by time.Time) error {
 	if err := welcome.Read(first.body); err != nil {
 		return err
 	}
+	c.granted = welcome.Features
 	if welcome.Features&protocol.FeatureBrief != 0 {
 		c.brief = protocol.Brief
 	}

@@ -28,4 +28,5 @@ const (
 	FeatureSigningKey Feature = 1 << 0 // the peer may ask for signing keys
 	FeatureBrief      Feature = 1 << 1 // answers without names, for servers that only need yes or no
 	FeatureLong       Feature = 1 << 2 // requests of up to MaxLong bytes: the lists of DeleteObjects can be so long
+	FeatureFolders    Feature = 1 << 3 // the sidecar evaluates [Check.Folders]
 )

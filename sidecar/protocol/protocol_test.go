@@ -106,6 +106,7 @@ var frames = []struct {
 	{"check-running", TypeCheck, 1, &sampleRunning, func() any { return new(Check) }},
 	{"check-copy", TypeCheck, 1, &sampleCopy, func() any { return new(Check) }},
 	{"verify-copy", TypeVerify, 1, &sampleVerifyCopy, func() any { return new(Verify) }},
+	{"check-folders", TypeCheck, 1, &Check{Method: "PUT", Target: "/bkt?lifecycle", Folders: []Folder{{"s3:DeleteObject", "bkt", "tmp/"}}}, func() any { return new(Check) }},
 	{"verify", TypeVerify, 1, &sampleVerify, func() any { return new(Verify) }},
 	{"signing-key", TypeSigningKey, 1, &sampleKey, func() any { return new(KeyRequest) }},
 	{"chunk", TypeChunk, 1, &sampleChunk, func() any { return new(Chunk) }},
@@ -236,6 +237,7 @@ func TestCapsAreEnforced(t *testing.T) {
 	}{
 		{"a header too many", &Check{Headers: many(MaxHeaders + 1)}},
 		{"a bucket too many", &Check{Buckets: make([]Bucket, MaxBuckets+1)}},
+		{"a folder too many", &Check{Folders: make([]Folder, MaxItems+1)}},
 		{"a fact too many", &Check{Facts: many(MaxPairs + 1)}},
 		{"a target of 64 KiB", &Check{Target: strings.Repeat("/", 1<<16)}},
 		{"a name too many", &Listing{Names: make([]string, MaxNames+1)}},

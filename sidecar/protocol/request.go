@@ -87,6 +87,15 @@ type Check struct {
 	// Running is the credential, with its Account and AccessKey, of a request that was allowed at MinIndex. If that credential was
 	// revoked since, the check is denied with InvalidAccessKeyId.
 	Running Provenance
+	// Folders are permissions that the request needs beside its own, because the S3 server will act for the caller later. A sidecar
+	// without [FeatureFolders] ignores them.
+	Folders []Folder
+}
+
+// Folder is an action on every object whose key has a prefix, including the objects that do not exist yet.
+type Folder struct {
+	Action, Bucket string
+	Prefix         string // empty, or with a trailing slash
 }
 
 const (
@@ -127,14 +136,18 @@ func (c *Check) Append(b []byte) ([]byte, error) {
 	w.pairs(c.Facts, MaxPairs)
 	w.blob(c.Body)
 	w.buckets(c.Buckets)
-	if c.BodyUnseen || c.TakesTurns || c.FiltersBuckets || c.Routes || c.ScreensACLs || c.Running != "" {
+	hasTail := c.Running != "" || len(c.Folders) > 0
+	if c.BodyUnseen || c.TakesTurns || c.FiltersBuckets || c.Routes || c.ScreensACLs || hasTail {
 		if len(c.Buckets) == 0 {
 			w.u16(0) // what follows them needs their number
 		}
 		w.u8(bit(c.BodyUnseen, bodyUnseen) | bit(c.TakesTurns, takesTurns) | bit(c.FiltersBuckets, filtersBuckets) | bit(c.Routes, routes) | bit(c.ScreensACLs, screensACLs))
 	}
-	if c.Running != "" {
+	if hasTail {
 		w.text(string(c.Running))
+	}
+	if len(c.Folders) > 0 {
+		w.folders(c.Folders)
 	}
 	w.end(item)
 	return w.done(len(b), "check")
@@ -168,7 +181,33 @@ func (c *Check) read(r reader) (err error) {
 	if len(r.rest) > 0 {
 		c.Running = Provenance(r.text())
 	}
+	if len(r.rest) > 0 {
+		if c.Folders, err = r.folders(); err != nil {
+			return err
+		}
+	}
 	return r.err("check")
+}
+
+func (w *writer) folders(all []Folder) {
+	w.tooLong = w.tooLong || len(all) > MaxItems
+	w.u16(uint16(len(all)))
+	for _, f := range all {
+		w.text(f.Action)
+		w.text(f.Bucket)
+		w.text(f.Prefix)
+	}
+}
+
+func (r *reader) folders() (all []Folder, _ error) {
+	n := int(r.u16())
+	if n > MaxItems {
+		return nil, fmt.Errorf("%w: %d folders, at most %d", ErrTooLarge, n, MaxItems)
+	}
+	for len(all) < n && !r.bad {
+		all = append(all, Folder{r.text(), r.text(), r.text()})
+	}
+	return all, nil
 }
 
 // Scope is a credential scope.

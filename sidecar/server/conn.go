@@ -130,7 +130,7 @@ func (c *conn) hello(h protocol.Header, body string) error {
 	if err != nil {
 		return c.refuse(h, protocol.ReasonVersion, err.Error())
 	}
-	features := hello.Features & (protocol.FeatureBrief | protocol.FeatureLong)
+	features := hello.Features & (protocol.FeatureBrief | protocol.FeatureLong | protocol.FeatureFolders)
 	if features&protocol.FeatureLong != 0 {
 		c.most = protocol.MaxLong
 	}
