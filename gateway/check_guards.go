@@ -113,7 +113,10 @@ func (x *exchange) checkLifecycle() error {
 	if err != nil {
 		return err
 	}
-	return x.server.CheckLifecycle(document)
+	if err := x.server.CheckLifecycle(document); err != nil {
+		return err
+	}
+	return x.authorizeRules(document)
 }
 
 // forwardListing forwards a listing that may leave its prefix, and verifies the response.

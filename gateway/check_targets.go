@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"net/http"
+	"slices"
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
@@ -26,6 +27,7 @@ func (x *exchange) checkTargetBuckets() error {
 	if len(names) == 0 {
 		return nil
 	}
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	claim, err := streaming.Parse(&x.signedRequest, iam.At(x.began))
 	if err != nil {
 		return err
@@ -38,10 +40,15 @@ func (x *exchange) checkTargetBuckets() error {
 	if err != nil {
 		return err
 	}
+	var folders []protocol.Folder
 	for n, name := range names {
 		if !may[n] {
 			return newS3Error(iam.AccessDenied, http.StatusForbidden, "The server would write into the bucket "+name+". That bucket must belong to your account, and you need s3:PutObject on all of its objects.")
 		}
+		folders = append(folders, protocol.Folder{Action: s3.PutObject.Name(), Bucket: name})
+	}
+	if err := x.authorizeFolders(folders); err != errFoldersUnsupported { // with an older sidecar, a Deny on a folder does not count
+		return err
 	}
 	return nil
 }

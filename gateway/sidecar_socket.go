@@ -62,7 +62,7 @@ func checkOf(q *sidecar.Request) protocol.Check {
 	check := protocol.Check{
 		Method: q.Method, Target: q.Target, Headers: q.Headers, Remote: q.Remote.String(), Facts: q.Facts,
 		Body: string(q.Body), HasBody: q.HasBody, Forwards: true, QueryFiltered: q.QueryFiltered, Counts: q.Counts, TakesTurns: q.TakesTurns, MinIndex: uint64(q.MinIndex), TLS: tlsOf(q.Secure, q.TLSVersion),
-		FiltersBuckets: q.FiltersBuckets, Routes: q.Routes, ScreensACLs: q.ScreensACLs, Running: q.Running,
+		FiltersBuckets: q.FiltersBuckets, Routes: q.Routes, ScreensACLs: q.ScreensACLs, Running: q.Running, Folders: q.Folders,
 	}
 	if q.HasBody {
 		check.BodySum, check.HasBodySum = sha256.Sum256(q.Body), true
@@ -94,6 +94,9 @@ func (s Socket) StoreAPI(ctx context.Context) string {
 func (s Socket) mapSidecarError(ctx context.Context, err error) *sigv4.Error {
 	if errors.Is(err, protocol.ErrTooLarge) { // not 503, which SDKs would retry in vain
 		return newS3Error("MaxMessageLengthExceeded", http.StatusBadRequest, "Your request was too large for the sidecar. If it is older than the gateway, update it; otherwise specify fewer objects per request.")
+	}
+	if errors.Is(err, client.ErrUnsupported) {
+		return errFoldersUnsupported
 	}
 	if errors.Is(err, client.ErrBusy) {
 		return newS3Error(sigv4.SlowDown, http.StatusServiceUnavailable, "Please reduce your request rate: "+client.ErrBusy.Error()+".")

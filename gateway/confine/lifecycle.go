@@ -10,6 +10,7 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/internal/lifecycle"
 )
 
 // ruleFeatures has the elements that make a lifecycle rule delete less, with the feature that each needs.
@@ -20,9 +21,14 @@ var ruleFeatures = map[string]compat.Feature{
 
 var errMalformedRules = &sigv4.Error{Code: "MalformedXML", Status: http.StatusBadRequest, Message: "The lifecycle configuration is not well-formed XML in UTF-8."}
 
-// CheckLifecycle rejects a lifecycle configuration that the server would store without one of its restrictions.
+// CheckLifecycle rejects a lifecycle configuration that the server would store without one of its restrictions, or that
+// the built-in server would reject.
 func (d *Dialect) CheckLifecycle(document []byte) error {
 	const operation = s3.OpPutBucketLifecycleConfiguration
+	if d.Product == compat.BuiltIn {
+		_, err := lifecycle.Parse(document)
+		return err
+	}
 	decoder := xml.NewDecoder(bytes.NewReader(document))
 	decoder.Strict = false                                                                           // as lenient as a server's parser may be
 	decoder.CharsetReader = func(_ string, input io.Reader) (io.Reader, error) { return input, nil } // the names are ASCII

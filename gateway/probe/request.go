@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/compat"
+	rules "github.com/doorward/doorward/internal/lifecycle"
 	"github.com/doorward/doorward/gateway/s3list"
 )
 
@@ -118,7 +120,11 @@ func (r *run) send(bucket string, q request) (response, error) {
 
 // sendDocument sends an XML document to a subresource.
 func (r *run) sendDocument(method, key, subresource, document string) (response, error) {
-	return r.call(request{method: method, key: key, query: url.Values{subresource: {""}}, body: document, header: headers{"Content-Md5": encodeMD5(document)}})
+	header := headers{"Content-Md5": encodeMD5(document)}
+	if subresource == "lifecycle" && r.Product == compat.BuiltIn {
+		header[rules.AuthorizedHeader] = "true"
+	}
+	return r.call(request{method: method, key: key, query: url.Values{subresource: {""}}, body: document, header: header})
 }
 
 func encodeMD5(text string) string {
