@@ -41,16 +41,16 @@ func TestADenyOnAFolderCountsInEveryLayer(t *testing.T) {
 			return cred("AKIAPROGRAM")
 		},
 		"a boundary": func(w *world, u *iam.User) sigv4.Credentials {
-			role := &iam.Role{Account: u.Account, Name: "staff", Path: "/", ID: "AROASTAFF", Inline: []iam.InlinePolicy{{Name: "p", Document: limited}}}
-			w.store.Write(iam.Change{Role: role})
+			boundary := &iam.Policy{Account: u.Account, Name: "staff", Path: "/", Default: 1, Versions: []iam.PolicyVersion{{Number: 1, Document: limited}}}
+			w.store.Write(iam.Change{Policy: boundary})
 			bounded := *u
-			bounded.Boundary = role.ARN()
+			bounded.Boundary = boundary.ARN()
 			w.store.Write(iam.Change{User: &bounded})
 			return cred("AKIAALICE")
 		},
 		"a service control policy": func(w *world, u *iam.User) sigv4.Credentials {
 			const account = "111111111111"
-			w.store.Write(iam.Change{Account: &iam.Account{ID: account, Name: "tenant", Status: iam.Active, ServiceControl: []string{limited}}})
+			w.store.Write(iam.Change{Controls: &iam.Controls{Account: account, ServiceControl: []string{limited}}})
 			w.store.Write(iam.Change{Bucket: &iam.Bucket{Name: "bucket", Account: account}})
 			member := *u
 			member.Account, member.ID = account, "AIDAMEMBER"

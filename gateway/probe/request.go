@@ -18,8 +18,8 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/compat"
-	rules "github.com/doorward/doorward/internal/lifecycle"
 	"github.com/doorward/doorward/gateway/s3list"
+	rules "github.com/doorward/doorward/internal/lifecycle"
 )
 
 // The contents of an object before and after a write, and the key of the source of copies, which has the new content.
