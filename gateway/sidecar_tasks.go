@@ -56,6 +56,8 @@ func (g *Gateway) runTask(ctx context.Context, text string) string {
 		err = g.prepareBucket(ctx, task.Prepare)
 	case task.Protect != nil:
 		err = g.copyProtections(ctx, task.Protect)
+	case task.Folders != nil:
+		err = g.copyProtections(ctx, task.Folders)
 	default:
 		err = errors.New("the gateway does not support this task: upgrade it")
 	}

@@ -1,7 +1,9 @@
 package backend
 
 import (
+	"cmp"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/doorward/doorward/api/bucket"
@@ -44,14 +46,18 @@ func PrepareBucket(c *call.Call, in *v1.NewPreparation) (*v1.Preparation, error)
 		result, err := runTask(c, v1.GatewayTask{Prepare: preparation})
 		return result.Prepare, err
 	}
-	if in.Rules || in.Protection != v1.DiffersTags && in.Protection != v1.DiffersLocks || len(in.Keys) > v1.MaxProtectedKeys {
-		return nil, iam.Errorf(iam.InvalidInput, "Specify the protection tags or locks, at most %d keys, and no rules.", v1.MaxProtectedKeys)
+	if in.Rules || !slices.Contains([]string{v1.DiffersFolder, v1.DiffersTags, v1.DiffersLocks}, in.Protection) || len(in.Keys) > v1.MaxProtectedKeys {
+		return nil, iam.Errorf(iam.InvalidInput, "Specify the protection folder, tags or locks, at most %d keys, and no rules.", v1.MaxProtectedKeys)
 	}
-	result, err := runTask(c, v1.GatewayTask{Protect: &v1.ProtectionCopy{Move: move, Protection: in.Protection, Keys: in.Keys}})
+	task := v1.GatewayTask{Protect: &v1.ProtectionCopy{Move: move, Protection: in.Protection, Keys: in.Keys}}
+	if in.Protection == v1.DiffersFolder {
+		task = v1.GatewayTask{Folders: task.Protect}
+	}
+	result, err := runTask(c, task)
 	if err != nil {
 		return nil, err
 	}
-	preparation.Failed = append(preparation.Failed, result.Protect.Failed...)
+	preparation.Failed = append(preparation.Failed, cmp.Or(result.Protect, result.Folders).Failed...)
 	return preparation, nil
 }
 
@@ -72,7 +78,8 @@ func runTask(c *call.Call, task v1.GatewayTask) (none v1.GatewayTask, err error)
 			case err != nil:
 			case result.Error != "":
 				return none, iam.Errorf(v1.MoveFailed, "%s", result.Error)
-			case task.Compare != nil && result.Compare != nil, task.Prepare != nil && result.Prepare != nil, task.Protect != nil && result.Protect != nil:
+			case task.Compare != nil && result.Compare != nil, task.Prepare != nil && result.Prepare != nil, task.Protect != nil && result.Protect != nil,
+				task.Folders != nil && result.Folders != nil:
 				return result, nil
 			}
 		}

@@ -116,11 +116,11 @@ func (c *comparison) compareBatch(ctx context.Context, batch []pair) error {
 	for n := range batch {
 		p := &batch[n]
 		p.needsHeads = !p.compareListed()
-		if !hasSample && p.kind == "" && p.isCopiedObject() {
+		if !hasSample && p.kind == "" && p.isCopied() && !p.isFolder() {
 			hasSample, p.needsHeads = true, true
 		}
 		switch {
-		case p.needsHeads && (c.source.isEmpty() || c.target.isEmpty()):
+		case p.needsHeads && !p.isFolder() && (c.source.isEmpty() || c.target.isEmpty()):
 			p.compare()
 		case p.needsHeads || len(c.protectors) > 0:
 			queried = append(queried, p)
@@ -130,8 +130,8 @@ func (c *comparison) compareBatch(ctx context.Context, batch []pair) error {
 		return err
 	}
 	for _, p := range batch {
-		if p.kind != "" {
-			c.add(v1.Difference{Kind: p.kind, Key: p.key, Detail: p.detail})
+		if d := p.difference(); d != nil {
+			c.add(*d)
 		} else if p.isSizeOnly {
 			c.page.SizeOnly++
 		}
@@ -158,7 +158,7 @@ func (c *comparison) query(ctx context.Context, p *pair) error {
 		}
 	}
 	for _, each := range c.protectors {
-		if !p.isCopiedObject() || slices.ContainsFunc(p.unprotected, func(d v1.Difference) bool { return d.Kind == each.kind }) {
+		if !p.isCopied() || slices.ContainsFunc(p.unprotected, func(d v1.Difference) bool { return d.Kind == each.kind }) {
 			continue
 		}
 		_, d, err := each.compare(ctx, p.key)

@@ -2,12 +2,14 @@ package move
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/doorward/doorward/gateway/s3list"
@@ -17,6 +19,7 @@ import (
 type listing struct {
 	bucket *Bucket
 	prefix string
+	size   int    // of a page; zero is the maximum
 	last   string // the last key that was taken, or else the key after which the listing starts
 	token  string // of the next page
 	page   []object
@@ -47,7 +50,7 @@ func (l *listing) isEmpty() bool { return l.isDone && l.last == "" && len(l.page
 
 func (l *listing) readPage(ctx context.Context) error {
 	const purpose = "list the objects"
-	query := url.Values{"list-type": {"2"}, "max-keys": {"1000"}, "encoding-type": {"url"}}
+	query := url.Values{"list-type": {"2"}, "max-keys": {strconv.Itoa(cmp.Or(l.size, 1000))}, "encoding-type": {"url"}}
 	if l.prefix != "" {
 		query.Set("prefix", l.prefix)
 	}

@@ -67,14 +67,33 @@ func (b *Bucket) head(ctx context.Context, key string, listed *object) (*object,
 	return &o, nil
 }
 
+// headListed is head for an object that exists only if a listing has it, because some servers confirm HEAD for any directory.
+func (b *Bucket) headListed(ctx context.Context, key string, listed *object) (_ *object, err error) {
+	if listed == nil && b.Dialect.CheckKey(key) == nil { // the other server may list in another order
+		listed, err = b.find(ctx, key)
+	}
+	if listed == nil {
+		return nil, err
+	}
+	return b.head(ctx, key, listed)
+}
+
+// find returns an object as a listing reports it, or nil if it does not exist.
+func (b *Bucket) find(ctx context.Context, key string) (*object, error) {
+	first, err := (&listing{bucket: b, prefix: key, size: 1}).peek(ctx)
+	if first == nil || first.key != key {
+		return nil, err
+	}
+	return first, nil
+}
+
 // findPrivateFile returns a file as the listing reports it, or nil if it does not exist.
 func (b *Bucket) findPrivateFile(ctx context.Context, key string, listed *object) (*object, error) {
 	if listed == nil { // the other server may list in another order
-		first, err := (&listing{bucket: b, prefix: key}).peek(ctx)
-		if err != nil || first == nil || first.key != key {
+		var err error
+		if listed, err = b.find(ctx, key); listed == nil {
 			return nil, err
 		}
-		listed = first
 	}
 	o := *listed
 	o.isPrivate = true

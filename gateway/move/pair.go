@@ -20,14 +20,21 @@ type pair struct {
 	source, target *object // nil if the server lacks it
 
 	kind, detail string // of the difference, if there is one
+	isPermanent  bool
 	isSizeOnly   bool
 	needsHeads   bool
 	unprotected  []v1.Difference // in tags and locks
 }
 
-// isCopiedObject reports whether both servers have the key, and it is no folder marker.
-func (p *pair) isCopiedObject() bool {
-	return p.source != nil && p.target != nil && !p.source.isFolder()
+// isCopied reports whether both servers have the key.
+func (p *pair) isCopied() bool { return p.source != nil && p.target != nil }
+
+// difference returns nil if the object and its copy are equal, apart from tags and locks.
+func (p *pair) difference() *v1.Difference {
+	if p.kind == "" {
+		return nil
+	}
+	return &v1.Difference{Kind: p.kind, Key: p.key, Detail: p.detail, Permanent: p.isPermanent}
 }
 
 // compareListed compares what the listings report, and returns whether that suffices.
@@ -36,13 +43,8 @@ func (p *pair) compareListed() bool {
 	switch {
 	case s == nil:
 		return t.isFolder()
-	case s.isFolder() && t == nil:
-		p.kind = v1.DiffersFolder
-		return true
-	case t == nil:
+	case t == nil, p.isFolder():
 		return false
-	case s.isFolder() && t.isFolder():
-		return true
 	case s.size != t.size:
 		p.compare()
 		return true
@@ -57,6 +59,9 @@ func (p *pair) compareListed() bool {
 
 // compareHeads queries both servers. That also finds an object that a server lists in another order, or hides from listings.
 func (p *pair) compareHeads(ctx context.Context, source, target *Bucket) (err error) {
+	if p.isFolder() {
+		return p.compareFolder(ctx, source, target)
+	}
 	if p.source == nil {
 		p.source, err = source.head(ctx, p.key, nil)
 		if p.source != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/gateway/s3list"
+	"github.com/doorward/doorward/internal/lifecycle"
 )
 
 // Prepare creates the target with the source's settings, except for the rules that lock or expire objects. With result.Rules, it
@@ -84,7 +85,11 @@ func (b *Bucket) apply(ctx context.Context, s *setting, wanted value) (reason st
 		wanted.document = []byte(s.document)
 	}
 	purpose := "apply the setting " + s.title
-	r, err := b.send(ctx, purpose, Request{Method: http.MethodPut, Query: url.Values{s.subresource: {""}}, Body: wanted.document})
+	change := Request{Method: http.MethodPut, Query: url.Values{s.subresource: {""}}, Body: wanted.document}
+	if s.kind == v1.DiffersLifecycle && b.Dialect.Product == compat.BuiltIn { // the bucket already has these rules
+		change.Header = http.Header{lifecycle.AuthorizedHeader: {"true"}}
+	}
+	r, err := b.send(ctx, purpose, change)
 	switch {
 	case err != nil:
 		return "", err

@@ -193,7 +193,7 @@ func (p *protector) copyTo(ctx context.Context, key string) (*v1.Difference, err
 	return d, nil
 }
 
-// CopyProtections gives the copies of objects the tags or the locks of their sources. It can be repeated after a failure.
+// CopyProtections copies folder objects, or gives the copies of objects the tags or the locks of their sources. It can be repeated after a failure.
 func CopyProtections(ctx context.Context, source, target *Bucket, task *v1.ProtectionCopy) error {
 	protectors, err := newProtectors(ctx, source, target, []string{task.Protection})
 	if err != nil {
@@ -201,6 +201,9 @@ func CopyProtections(ctx context.Context, source, target *Bucket, task *v1.Prote
 	}
 	failed := make([]*v1.Difference, len(task.Keys))
 	err = inParallel(ctx, len(task.Keys), func(ctx context.Context, n int) (err error) {
+		if task.Protection == v1.DiffersFolder {
+			failed[n], err = copyFolder(ctx, source, target, task.Keys[n])
+		}
 		for i := 0; i < len(protectors) && failed[n] == nil && err == nil; i++ {
 			failed[n], err = protectors[i].copyTo(ctx, task.Keys[n])
 		}

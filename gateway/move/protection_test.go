@@ -177,7 +177,7 @@ func TestALifecycleRuleIsNeverWidened(t *testing.T) {
 	const size = "<ObjectSizeGreaterThan>1000000</ObjectSizeGreaterThan>"
 	for product, wantsRequest := range map[compat.Product]bool{compat.Ceph: false, compat.AmazonS3: true} {
 		source, target := newServer(fill(0, 0)), newServer(fill(0, 0))
-		source.settings["lifecycle"], target.product = lifecycle(rule(days(7), tagged("Filter", size))), product
+		source.settings["lifecycle"], target.product = ruleDocument(rule(days(7), tagged("Filter", size))), product
 		wasSent := false
 		target.intercept = func(_ int, r Request) (*confine.Response, error) {
 			if r.Method != http.MethodPut {

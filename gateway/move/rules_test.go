@@ -9,13 +9,14 @@ import (
 	"pgregory.net/rapid"
 
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/gateway/compat"
 )
 
 func tagged(name string, content ...any) string {
 	return fmt.Sprintf("<%s>%s</%[1]s>", name, fmt.Sprint(content...))
 }
 
-func lifecycle(rules ...string) string {
+func ruleDocument(rules ...string) string {
 	return tagged("LifecycleConfiguration", strings.Join(rules, ""))
 }
 func rule(parts ...string) string {
@@ -37,7 +38,7 @@ func compareLifecycles(t *testing.T, sourceRules, targetRules string) []v1.Diffe
 	source, target := newServer(fill(0, 0)), newServer(fill(0, 0))
 	for s, rules := range map[*server]string{source: sourceRules, target: targetRules} {
 		if rules != "" {
-			s.settings["lifecycle"] = lifecycle(rules)
+			s.settings["lifecycle"] = ruleDocument(rules)
 		}
 	}
 	var page v1.Comparison
@@ -111,8 +112,8 @@ func TestRulesThatDifferAreNotReportedAsApplied(t *testing.T) {
 		kind, source, target string
 		isApplied            bool
 	}{
-		{"lifecycle", lifecycle(rule(days(30))), lifecycle(rule(days(3650))), false},
-		{"lifecycle", lifecycle(rule(days(30))), lifecycle(rule(days(30), tagged("ID", "generated"), under(""))), true},
+		{"lifecycle", ruleDocument(rule(days(30))), ruleDocument(rule(days(3650))), false},
+		{"lifecycle", ruleDocument(rule(days(30))), ruleDocument(rule(days(30), tagged("ID", "generated"), under(""))), true},
 		{"cors", cors("https://example.org"), cors("*"), false},
 		{"cors", cors("*"), cors("*"), true},
 	} {
@@ -144,7 +145,7 @@ func TestAcceptedRulesExpireNoObjectEarlier(t *testing.T) {
 		for _, r := range rules {
 			all = append(all, rule(under(r.prefix), days(r.days)))
 		}
-		return []byte(lifecycle(all...))
+		return []byte(ruleDocument(all...))
 	}
 	lifetime := func(rules []modelRule, key string) int {
 		shortest := 100
@@ -167,4 +168,27 @@ func TestAcceptedRulesExpireNoObjectEarlier(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestRulesThatTheBuiltInServerRejectsAreKnownBeforeTheCopy(t *testing.T) {
+	for element, isPermanent := range map[string]bool{
+		"<Expiration><Days>1</Days></Expiration>":                    false,
+		"<Expiration><Date>2030-01-01T00:00:00Z</Date></Expiration>": true,
+		"<Transition><Days>1</Days></Transition>":                    true,
+
+		"<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays><NewerNoncurrentVersions>2</NewerNoncurrentVersions></NoncurrentVersionExpiration>": false,
+	} {
+		source, target := newServer(fill(0, 0)), newServer(nil)
+		source.settings["lifecycle"] = "<LifecycleConfiguration><Rule><Status>Enabled</Status>" + element + "</Rule></LifecycleConfiguration>"
+		target.product = compat.BuiltIn
+		var prepared v1.Preparation
+		err := Prepare(t.Context(), source.bucket("main"), target.bucket("ceph"), &prepared)
+		if all := prepared.Differences; err != nil || len(all) != 1 || all[0].Kind != v1.DiffersLifecycle || all[0].Permanent != isPermanent || target.settings["lifecycle"] != "" {
+			t.Errorf("%s: %+v, %v", element, all, err)
+		}
+		err = Prepare(t.Context(), source.bucket("main"), target.bucket("ceph"), &v1.Preparation{Rules: true})
+		if err != nil || (target.settings["lifecycle"] == "") != isPermanent {
+			t.Errorf("%s: the target has %q, %v", element, target.settings["lifecycle"], err)
+		}
+	}
 }

@@ -58,7 +58,10 @@ func newServer(objects map[string]stored) *server {
 
 func (s *server) bucket(name string) *Bucket {
 	b := s.product.Behavior(0)
-	return &Bucket{Server: name, Region: "us-east-1", Send: s.send, Dialect: &confine.Dialect{Product: s.product, ExactKeys: b.ExactKeys, Capabilities: b.Supports}}
+	if s.product == compat.BuiltIn {
+		b.Supports = b.Supports.WithRules()
+	}
+	return &Bucket{Server: name, Region: "us-east-1", Send: s.send, Dialect: &confine.Dialect{Product: s.product, ExactKeys: b.ExactKeys, Hazards: b.Hazards & compat.StoresFoldersAsObjects, Capabilities: b.Supports}}
 }
 
 func respond(status int, body string) confine.Response {
@@ -78,6 +81,9 @@ func (s *server) send(_ context.Context, r Request) (confine.Response, error) {
 	}
 	subresource := strings.TrimSuffix(r.Query.Encode(), "=")
 	switch {
+	case r.Method == http.MethodPut && subresource == "" && r.Key != "":
+		s.objects[r.Key] = stored{header: r.Header}
+		return respond(200, ""), nil
 	case r.Method == http.MethodPut && subresource == "":
 		s.objects = map[string]stored{}
 		return respond(200, ""), nil

@@ -4,13 +4,17 @@ import (
 	"cmp"
 	"context"
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/s3"
+	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/compat"
 )
 
 // setting is a configuration of a bucket that moves with it.
@@ -260,8 +264,19 @@ func (b *Bucket) findObstacle(s *setting, wanted, actual value) string {
 		return "the S3 server is not known to support it"
 	case s.kind == v1.DiffersObjectLock && b.Dialect.CheckNewLock() != nil:
 		return "the S3 server does not enforce all locks; to accept that, add object-lock to its backend_supports"
-	case s.kind == v1.DiffersLifecycle && b.Dialect.CheckLifecycle(wanted.document) != nil:
-		return "the S3 server would ignore a size, a tag or a number of versions, and delete more"
+	case s.kind == v1.DiffersLifecycle:
+		return b.findRuleObstacle(wanted.document)
 	}
 	return ""
+}
+
+func (b *Bucket) findRuleObstacle(document []byte) string {
+	rejected, isRejected := errors.AsType[*sigv4.Error](b.Dialect.CheckLifecycle(document))
+	switch {
+	case !isRejected:
+		return ""
+	case b.Dialect.Product == compat.BuiltIn:
+		return strings.TrimSuffix(rejected.Message, ".")
+	}
+	return "the S3 server would ignore a size, a tag or a number of versions, and delete more"
 }

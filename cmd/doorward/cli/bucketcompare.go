@@ -14,9 +14,9 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 )
 
-// resolvableDifferences are the kinds that a switch removes, unless they are permanent. Every other kind except [v1.DiffersFolder]
-// rejects a switch, also one that a newer gateway reports.
-var resolvableDifferences = []string{v1.DiffersTags, v1.DiffersLocks, v1.DiffersRetention, v1.DiffersLifecycle}
+// resolvableDifferences are the kinds that a switch removes, unless they are permanent. Every other kind rejects a switch, also
+// one that a newer gateway reports.
+var resolvableDifferences = []string{v1.DiffersFolder, v1.DiffersTags, v1.DiffersLocks, v1.DiffersRetention, v1.DiffersLifecycle}
 
 // copiedDifferences are the kinds that another copy removes.
 var copiedDifferences = []string{v1.DiffersMissing, v1.DiffersExtra, v1.DiffersContent, v1.DiffersMetadata}
@@ -31,7 +31,7 @@ var differenceTitles = map[string]string{
 	v1.DiffersTags:       "objects with other tags",
 	v1.DiffersLocks:      "objects with weaker locks",
 	v1.DiffersEncryption: "objects whose copy is not encrypted",
-	v1.DiffersFolder:     "empty folder markers that the copy lacks",
+	v1.DiffersFolder:     "folder objects that the copy lacks, or has with other metadata",
 }
 
 // maxExamples is the number of differences that are retained of each kind.
@@ -76,6 +76,8 @@ func (s *comparisonSummary) addDifferences(all []v1.Difference) {
 		g.Permanent = g.Permanent || d.Permanent
 		if len(g.Examples) < maxExamples {
 			g.Examples = append(g.Examples, d)
+		} else if d.Permanent { // it is why the switch is rejected
+			g.Examples[maxExamples-1] = d
 		}
 	}
 }
@@ -84,7 +86,7 @@ func (s *comparisonSummary) addDifferences(all []v1.Difference) {
 func (s *comparisonSummary) listRejected(resolved []string, accepted ...string) (kinds []string) {
 	for _, g := range s.Differences {
 		isResolved := slices.Contains(resolved, g.Kind) && !g.Permanent
-		if g.Kind != v1.DiffersFolder && !isResolved && !slices.Contains(accepted, g.Kind) {
+		if !isResolved && !slices.Contains(accepted, g.Kind) {
 			kinds = append(kinds, g.Kind)
 		}
 	}
@@ -137,9 +139,7 @@ func (a *app) reportComparison(s *comparisonSummary) {
 func (a *app) reportDifferences(s *comparisonSummary) {
 	for _, g := range s.Differences {
 		label := "Difference"
-		if g.Kind == v1.DiffersFolder {
-			label = "Warning"
-		} else if slices.Contains(resolvableDifferences, g.Kind) && !g.Permanent {
+		if slices.Contains(resolvableDifferences, g.Kind) && !g.Permanent {
 			label = "Not copied yet"
 		}
 		if g.Examples[0].Key == "" {

@@ -35,13 +35,13 @@ func newBucketSwitch(a *app) *cobra.Command {
 		Long: `Serve a frozen bucket from another S3 server, and accept writes again. A gateway first compares
 the bucket with its copy, as ` + "`doorward bucket compare`" + ` does. A difference or a failed listing
 rejects the switch, and the bucket stays frozen. If nothing else differs, the copy gets the
-bucket's tags, locks, default retention and lifecycle rules. With --force, or if missing, extra
-or content is accepted, the copy may be the newer one, and is not changed.
+bucket's folder objects, tags, locks, default retention and lifecycle rules. With --force, or if
+missing, extra or content is accepted, the copy may be the newer one, and is not changed.
 
 If no gateway has both servers, the switch needs --accept unverified. If gateways are
 connected, one must have the target; for a target that only a sidecar serves, add --force.
 
-The command copies no objects. The owner, the policy and the limits stay. The copy at the
+The command copies no other objects. The owner, the policy and the limits stay. The copy at the
 previous server remains, but is no longer served. Open multipart uploads must start again.`,
 		Example: `  doorward bucket switch photos ceph
   doorward bucket switch photos ceph --accept hidden,versions`,

@@ -11,6 +11,9 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 )
 
+// objectDifferences are the kinds that a switch removes object by object, in this order.
+var objectDifferences = []string{v1.DiffersFolder, v1.DiffersTags, v1.DiffersLocks}
+
 // listResolved returns the kinds of difference that the switch removes by changing the copy. After a restore, the source is the stale
 // copy, so a switch that is forced or accepts other objects changes nothing.
 func (s *bucketSwitch) listResolved() []string {
@@ -19,21 +22,22 @@ func (s *bucketSwitch) listResolved() []string {
 	case s.force || slices.ContainsFunc([]string{v1.DiffersMissing, v1.DiffersExtra, v1.DiffersContent}, isAccepted):
 		return nil
 	case !s.applyRules:
-		return []string{v1.DiffersTags, v1.DiffersLocks}
+		return objectDifferences
 	}
 	return resolvableDifferences
 }
 
 // completeCopy compares the copy, and gives it what copying tools drop. It returns an error if a difference remains that is not accepted.
 func (a *app) completeCopy(ctx context.Context, c *client.Client, s *bucketSwitch) error {
-	protections := slices.DeleteFunc([]string{v1.DiffersTags, v1.DiffersLocks}, func(kind string) bool { return slices.Contains(s.accepted, kind) })
+	copied := slices.DeleteFunc(slices.Clone(objectDifferences), func(kind string) bool { return slices.Contains(s.accepted, kind) })
+	protections := slices.DeleteFunc(slices.Clone(copied), func(kind string) bool { return kind == v1.DiffersFolder })
 	unprotected := map[string][]string{} // keys by kind
 	summary, err := a.compareBucket(ctx, c, &s.bucketMove, protections, func(page *v1.Comparison) error {
 		if !page.Frozen && !s.force {
 			return errors.New("it was unfrozen during the comparison")
 		}
 		for _, d := range page.Differences {
-			if slices.Contains(protections, d.Kind) {
+			if slices.Contains(copied, d.Kind) {
 				unprotected[d.Kind] = append(unprotected[d.Kind], d.Key)
 			}
 		}
@@ -54,8 +58,10 @@ func (a *app) completeCopy(ctx context.Context, c *client.Client, s *bucketSwitc
 		return err
 	}
 	// The rules come last: lifecycle rules select objects by their tags, and a default retention can forbid an object's own, shorter one.
-	for _, kind := range protections {
-		if err := a.copyProtection(ctx, c, s, kind, unprotected[kind]); err != nil {
+	for _, kind := range copied {
+		keys := slices.Concat(unprotected[kind], unprotected[v1.DiffersFolder]) // a new folder object has no tags and locks
+		slices.Sort(keys)
+		if err := a.copyProtection(ctx, c, s, kind, slices.Compact(keys)); err != nil {
 			return err
 		}
 	}
@@ -67,11 +73,15 @@ func (a *app) completeCopy(ctx context.Context, c *client.Client, s *bucketSwitc
 		return s.describeFailure(err)
 	}
 	a.reportPreparation(&result)
-	return rejectDifferences(summary, summary.listRejected(protections, append(result.Applied, accepted...)...))
+	return rejectDifferences(summary, summary.listRejected(copied, append(result.Applied, accepted...)...))
 }
 
-// copyProtection gives the copies of objects their tags or locks. It stops at the first call that fails for an object.
+// copyProtection copies folder objects, or the tags or locks of objects. It stops at the first call that fails for an object.
 func (a *app) copyProtection(ctx context.Context, c *client.Client, s *bucketSwitch, kind string, keys []string) error {
+	missing, done := "its "+kind, "the "+kind+" of objects"
+	if kind == v1.DiffersFolder {
+		missing, done = "a copy", "folder objects"
+	}
 	for some := range slices.Chunk(keys, v1.MaxProtectedKeys) {
 		result, err := c.PrepareBucket(ctx, s.gateway, s.bucket, v1.NewPreparation{Backend: s.target, Protection: kind, Keys: some})
 		if err != nil {
@@ -79,12 +89,12 @@ func (a *app) copyProtection(ctx context.Context, c *client.Client, s *bucketSwi
 		}
 		if len(result.Failed) > 0 {
 			first := result.Failed[0]
-			return withHint(fmt.Errorf("the bucket was not switched, because %s did not get its %s (%s): %w", first.Key, kind, first.Detail, errCopyDiffers),
+			return withHint(fmt.Errorf("the bucket was not switched, because %s did not get %s (%s): %w", first.Key, missing, first.Detail, errCopyDiffers),
 				"To switch without them, add --accept %s. To cancel: doorward bucket unfreeze %s", kind, s.bucket)
 		}
 	}
 	if len(keys) > 0 {
-		a.say("Copied and verified the %s of objects: %d.", kind, len(keys))
+		a.say("Copied and verified %s: %d.", done, len(keys))
 	}
 	return nil
 }
