@@ -75,10 +75,17 @@ func moveThereAndBack(t *testing.T, m *moveSite) {
 		gateway.do(t, object("PUT", "photos/"+key, key))
 		gateway.do(t, object("PUT", "photos/"+key, setting[1]).with(setting[0], ""))
 	}
+	gateway.do(t, object("PUT", "photos/album/", "", "X-Amz-Meta-Uid", "7", "X-Amz-Tagging", "shared=yes"))
+	gateway.do(t, object("PUT", "photos", ruleFor("tmp/")).with("lifecycle", ""))
 	gateway.do(t, object("PUT", "photos", tagSet("project")).with("tagging", ""))
 	wantProtection := func(tagOfPublic bool) {
 		t.Helper()
 		gateway.want(t, object("GET", "photos", "").with("tagging", ""), 200, "project")
+		gateway.want(t, object("GET", "photos", "").with("lifecycle", ""), 200, "tmp/")
+		gateway.want(t, object("GET", "photos/album/", "").with("tagging", ""), 200, "shared")
+		if uid := gateway.do(t, object("HEAD", "photos/album/", "")).header.Get("X-Amz-Meta-Uid"); uid != "7" {
+			t.Errorf("the folder object has the uid %q", uid)
+		}
 		gateway.want(t, object("GET", "photos/draft", "").with("tagging", ""), 200, "embargo")
 		gateway.want(t, object("GET", "photos/retained", "").with("retention", ""), 200, "COMPLIANCE", until)
 		if got := gateway.try(t, object("GET", "photos/public", "").with("tagging", "")); strings.Contains(got.body, "published") != tagOfPublic {
@@ -194,4 +201,30 @@ func TestNoLockedBucketMovesToAServerThatBypassesLocks(t *testing.T) {
 	gateway.want(t, lock, 501, "object-lock")
 	stock.do(t, lock)
 	gateway.do(t, lock)
+}
+
+func TestAMovedBucketKeepsItsLockedFolderObjects(t *testing.T) {
+	t.Parallel()
+	m := startMoveBetween(t, startBuiltInServer(t), startBuiltInServer(t))
+	m.command(t, "backend add ceph")
+	gateway := m.startRestartable(t, m.both...).as(m.gateway.key)
+	m.awaitReports(t, 2)
+	retention := "<Retention><Mode>COMPLIANCE</Mode><RetainUntilDate>" + time.Now().AddDate(7, 0, 0).UTC().Format(time.RFC3339) + "</RetainUntilDate></Retention>"
+	for _, bucket := range []string{"vault", "lossy"} {
+		m.first.do(t, object("PUT", bucket, "", "X-Amz-Bucket-Object-Lock-Enabled", "true"))
+		m.command(t, "bucket assign %s 000000000000", bucket)
+		gateway.do(t, object("PUT", bucket+"/job/", ""))
+		gateway.do(t, object("PUT", bucket+"/job/", retention).with("retention", ""))
+		m.command(t, "bucket prepare %s ceph", bucket)
+		m.command(t, "bucket freeze %s", bucket)
+	}
+	if out := m.command(t, "bucket compare vault ceph"); !strings.Contains(out, "Not copied yet (folder)") {
+		t.Errorf("the comparison prints %s", out)
+	}
+	m.wantFailure(t, m.gateway.key, "bucket switch vault ceph --force", "--accept folder")
+	m.second.want(t, object("GET", "vault/job/", ""), 404)
+	m.command(t, "bucket switch vault ceph")
+	m.second.want(t, object("GET", "vault/job/", "").with("retention", ""), 200, "COMPLIANCE")
+	m.command(t, "bucket switch lossy ceph --accept folder")
+	m.second.want(t, object("GET", "lossy/job/", ""), 404)
 }

@@ -37,9 +37,9 @@ func TestABucketMovesToPrivateFilesAndBack(t *testing.T) {
 			t.Fatalf("%s: %v: %s", commands, err, out)
 		}
 	}
-	wantSwitch := func(target string) {
+	wantSwitch := func(target, accepted string) {
 		t.Helper()
-		if out := m.command(t, "bucket switch photos %s --accept tags", target); strings.Count(out, "compared by the complete listing") != 1 {
+		if out := m.command(t, "bucket switch photos %s --accept %s", target, accepted); strings.Count(out, "compared by the complete listing") != 1 {
 			t.Errorf("the switch to %s printed %s", target, out)
 		}
 		wantObject(t, gateway.as(alice), "photos", "content")
@@ -50,9 +50,13 @@ func TestABucketMovesToPrivateFilesAndBack(t *testing.T) {
 	run("install -d -o 1001 -g 1001 -m 750 photos\n" + copyAsOwner + " --exclude list")
 	m.wantFailure(t, m.gateway.key, "bucket switch photos ceph", "the copy lacks: 1\n  list")
 	run(copyAsOwner)
-	wantSwitch("ceph")
+	first.do(t, object("PUT", "photos/empty/", ""))
+	m.wantFailure(t, m.gateway.key, "bucket switch photos ceph --accept tags", "--accept folder")
+	wantSwitch("ceph", "tags,folder")
 
+	gateway.as(alice).do(t, object("PUT", "photos/folder/new/", ""))
 	m.command(t, "bucket freeze photos")
 	run("rclone sync --ignore-times photos minio:photos")
-	wantSwitch("main")
+	wantSwitch("main", "tags")
+	first.want(t, object("GET", "photos/folder/new/", ""), 200)
 }

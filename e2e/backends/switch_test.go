@@ -72,9 +72,10 @@ func TestASwitchIsVerified(t *testing.T) {
 		m.wantFailure(t, root, "bucket compare photos ceph", "the copy differs")
 		second.do(t, object("DELETE", "photos/deleted", ""))
 		first.do(t, object("PUT", "photos/folder/", ""))
-		if out := m.command(t, "bucket switch photos ceph"); !strings.Contains(out, "Warning (folder)") {
-			t.Errorf("no warning: %s", out)
+		if out := m.command(t, "bucket switch photos ceph"); !strings.Contains(out, "Copied and verified folder objects: 1.") {
+			t.Errorf("the switch printed %s", out)
 		}
+		second.want(t, object("GET", "photos/folder/", ""), 200)
 		m.wantPlacement(t, "photos", "ceph false")
 	})
 	t.Run("the settings move, and the rules only with the switch", func(t *testing.T) {

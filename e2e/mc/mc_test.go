@@ -133,6 +133,11 @@ func TestOneAddressForMC(t *testing.T) {
 	play(t, s, s.Gateway, "testdata/objects.txt")
 }
 
+func TestLifecycleRulesWithMC(t *testing.T) {
+	s := startDoorward(t, "--s3", "--gateway", freeAddress(t))
+	play(t, s, s.Gateway, "testdata/lifecycle.txt")
+}
+
 // play runs the steps of a file, with mc at a URL. Each line has whether the command ends well, the
 // command, and a pattern of what it prints. variables are further names and their values.
 func play(t *testing.T, s store, url, file string, variables ...string) {

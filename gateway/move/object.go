@@ -10,6 +10,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
+
+	"github.com/doorward/doorward/gateway/compat"
 )
 
 // object is what a listing or a HEAD request reports.
@@ -80,7 +83,12 @@ func (b *Bucket) headListed(ctx context.Context, key string, listed *object) (_ 
 
 // find returns an object as a listing reports it, or nil if it does not exist.
 func (b *Bucket) find(ctx context.Context, key string) (*object, error) {
-	first, err := (&listing{bucket: b, prefix: key, size: 1}).peek(ctx)
+	from := listing{bucket: b, prefix: key, size: 1}
+	if name, isFolder := strings.CutSuffix(key, "/"); isFolder && b.Dialect.Product == compat.SharedFiles {
+		// It reaches a folder in a private directory only from the top. The dot precedes the slash.
+		from = listing{bucket: b, last: name + "." + string(unicode.MaxRune), size: 1}
+	}
+	first, err := from.peek(ctx)
 	if first == nil || first.key != key {
 		return nil, err
 	}
