@@ -22,9 +22,9 @@ func arnOf(f protocol.Folder) string { return "arn:aws:s3:::" + f.Bucket + "/" +
 // because they differ between objects. The denial names the folder, since a sample would reveal a policy.
 func (i *inquiry) weighFolders() {
 	d, now := i.decision, i.authorizer.config.Now
-	reader, deadline := authz.NewReader(), now().Add(folderTimeout)
+	deadline := now().Add(folderTimeout)
 	for _, f := range i.request.Folders {
-		answer, complete := i.askFolder(reader, f)
+		answer, complete := i.askFolder(f)
 		if answer.Allowed() && complete && now().Before(deadline) {
 			continue
 		}
@@ -42,9 +42,9 @@ func (i *inquiry) weighFolders() {
 }
 
 // askFolder returns the first answer for an object that is no Allow. complete is false if other objects may have another answer.
-func (i *inquiry) askFolder(reader *authz.Reader, f protocol.Folder) (answer authz.Decision, complete bool) {
+func (i *inquiry) askFolder(f protocol.Folder) (answer authz.Decision, complete bool) {
 	q, b := i.request, i.requestBucket(f.Bucket)
-	objects, complete := i.sampleObjects(reader, f.Action, arnOf(f), b.owner)
+	objects, complete := i.sampleObjects(f.Action, arnOf(f), b.owner)
 	for _, object := range objects {
 		i.describeStated(f.Action, b.owner, statement{shared: i.listClientKeys()})
 		i.ask(&answer, f.Action, authz.PlaceOf(f.Action), object, b.owner, b.policy)

@@ -21,7 +21,7 @@ func (n Inspection) Objects(action, resource string) (resources []string, comple
 
 // ObjectsBelow is like Objects for all objects in a bucket or, if resource ends in a slash, for all keys with that prefix.
 func (n Inspection) ObjectsBelow(action, resource string) (resources []string, complete bool) {
-	resources, complete = n.i.sampleObjects(authz.NewReader(), action, resource, n.i.statedResource(action, resource).owner)
+	resources, complete = n.i.sampleObjects(action, resource, n.i.statedResource(action, resource).owner)
 	if _, key := bucketAndKey(resource); key == "" || strings.HasSuffix(key, "/") {
 		n.i.samples = samplePaths{resource, resources}
 	}
@@ -29,9 +29,9 @@ func (n Inspection) ObjectsBelow(action, resource string) (resources []string, c
 }
 
 // sampleObjects returns the objects of [Inspection.ObjectsBelow], by the caller's policies and the store's bucket policy.
-func (i *inquiry) sampleObjects(reader *authz.Reader, action, resource string, owner iam.AccountID) (resources []string, complete bool) {
+func (i *inquiry) sampleObjects(action, resource string, owner iam.AccountID) (resources []string, complete bool) {
 	name, _ := bucketAndKey(resource)
-	q, err := access.With(reader, resource, &iam.Bucket{Name: name, Account: owner, Policy: i.recorded(name).Policy})
+	q, err := access.New(resource, &iam.Bucket{Name: name, Account: owner, Policy: i.recorded(name).Policy})
 	if err != nil || i.who == nil {
 		return nil, false
 	}
