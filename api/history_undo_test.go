@@ -488,7 +488,7 @@ func TestADeletedAccountComesBack(t *testing.T) {
 	}
 	before := w.store.View()
 
-	w.mustJSON(w.root, "DELETE", "/v1/accounts/"+id+"?cascade=true", "")
+	w.mustJSON(w.root, "DELETE", "/v1/accounts/"+id+"?cascade=true&take_buckets=true", "")
 	deleted := w.newest()
 	w.want(w.call(tenant, "GetCallerIdentity"), 403, "InvalidClientTokenId")
 	for without, clerk := range clerks {

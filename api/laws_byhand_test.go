@@ -642,7 +642,7 @@ func (m *handwork) tenant(was, is *iam.Account) {
 	m.account = account
 	switch {
 	case is == nil:
-		m.call("DELETE", "/v1/accounts/"+string(was.ID)+"?cascade=true", "")
+		m.call("DELETE", "/v1/accounts/"+string(was.ID)+"?cascade=true&take_buckets=true", "")
 	case was == nil:
 		body := map[string]any{"name": is.Name, "id": is.ID}
 		if _, isLimited := m.after.Limits(iam.LimitsOfAccount(is.ID)); isLimited {

@@ -388,7 +388,7 @@ var operatorPlays = []play{
 			`{"status":"Inactive"}`, `{"status":"Active"}`, `{"email":"it@example.org"}`, `{"limits":{"buckets":5}}`, `{"service_control_policies":[`+quote(allow("s3:*", "*"))+`]}`)}
 	},
 	func(e *escalation) []string {
-		return []string{"DELETE", "/v1/accounts/" + e.tenantName() + "?cascade=true", ""}
+		return []string{"DELETE", "/v1/accounts/" + e.tenantName() + "?cascade=true&take_buckets=true", ""}
 	},
 	func(e *escalation) []string {
 		return []string{"PATCH", "/v1/settings", e.pick("setting", `{"manage_service_accounts":false}`, `{"groups_per_user":5}`, `{"block_public_access":["*"]}`, `{"block_public_access":[]}`)}

@@ -580,7 +580,7 @@ func TestDeprovisionedUserIsDeniedEverywhere(t *testing.T) {
 		case "disabling":
 			e.mustJSON(operator, "PATCH", "/v1/accounts/other", `{"status":"Inactive"}`)
 		case "deletion":
-			e.mustJSON(operator, "DELETE", "/v1/accounts/other?cascade=true", "")
+			e.mustJSON(operator, "DELETE", "/v1/accounts/other?cascade=true&take_buckets=true", "")
 		}
 		for _, a := range e.actors {
 			if e.call(a.credentials, "GetCallerIdentity").status == 200 {

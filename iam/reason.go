@@ -22,6 +22,7 @@ const (
 	ReasonNotAMember           Reason = "NotAMember" // of the cluster
 	ReasonOperatorOnly         Reason = "OperatorOnly"
 	ReasonOwnerOnly            Reason = "OwnerOnly"         // only its owner can quarantine the credential
+	ReasonOwnsBuckets          Reason = "OwnsBuckets"       // the deletion of an account would transfer its buckets
 	ReasonPolicyHasVersions    Reason = "PolicyHasVersions" // only its previous versions prevent the deletion of a policy
 	ReasonPolicyTooLarge       Reason = "PolicyTooLarge"
 	ReasonQuarantined          Reason = "Quarantined"    // the call would make a leaked secret work again

@@ -210,7 +210,7 @@ func TestSeveralServersAllowNoPrivilegeEscalation(t *testing.T) {
 		p.command(t, "import doorward %s --yes", exported)
 		p.wantPlacement(t, "papers", "ceph false")
 		p.command(t, "account disable physics")
-		p.command(t, "account delete physics --cascade --yes")
+		p.command(t, "account delete physics --cascade --take-buckets --yes")
 		p.wantPlacement(t, "papers", "ceph false")
 		wantObject(t, both.endpoint, "papers", "new")
 		p.wantFailure(t, root, "backend remove ceph", "is at the S3 server ceph")

@@ -69,7 +69,7 @@ func TestAnAbandonedUploadIsNamed(t *testing.T) {
 	startUpload(t, s.gateway, "traces/block", strings.Repeat("x", 9000))
 	s.doorward(t, s.gateway, "bucket", "limit", "traces", "--storage", "10000")
 	s.awaitOutput(t, "9000 bytes (90 %) in 0 objects", "bucket", "show", "traces")
-	s.awaitOutput(t, "includes any unfinished multipart uploads", "bucket", "show", "traces")
+	s.awaitOutput(t, "includes any old versions and unfinished multipart uploads", "bucket", "show", "traces")
 	s.awaitOutput(t, "aws s3api list-multipart-uploads --bucket traces", "bucket", "show", "traces")
 	s.gateway.want(t, object("PUT", "traces/next", strings.Repeat("x", 2000)), 403, "QuotaExceeded", "abort unfinished multipart uploads")
 }

@@ -154,7 +154,7 @@ func aLeakedSecretNeverReturns(n *tenant) {
 
 	n.v1(n.admin, "DELETE /v1/users/"+bob.id+"?cascade=true", "")
 	n.wantStatus(n.tryV1(n.admin, "POST /v1/users", fmt.Sprintf(`{"name":%q,"secret_key":%q}`, bob.id, bob.secret)), http.StatusBadRequest, "leaked secret")
-	n.v1(n.root, "DELETE /v1/accounts/"+string(n.id)+"?cascade=true", "")
+	n.v1(n.root, "DELETE /v1/accounts/"+string(n.id)+"?cascade=true&take_buckets=true", "")
 	for range n.node.View().LeakedSecrets(n.id) {
 		n.t.Fatal("a deleted account has tombstones")
 	}

@@ -56,7 +56,7 @@ func TestDeletingADisabledUserDoesNotAllowASignIn(t *testing.T) {
 	m.query(m.admin, "CreateUser", "UserName", "local")
 	m.setStatus("local", "Inactive")
 	m.query(m.admin, "DeleteUser", "UserName", "local")
-	m.v1(m.root, "DELETE /v1/accounts/"+string(m.id)+"?cascade=true", "")
+	m.v1(m.root, "DELETE /v1/accounts/"+string(m.id)+"?cascade=true&take_buckets=true", "")
 }
 
 func TestANewEntryDoesNotInheritABucketPolicy(t *testing.T) {
