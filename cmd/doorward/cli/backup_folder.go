@@ -18,6 +18,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/printable"
 )
 
 // markerOf returns the hidden file that has the store's ID for a backup. The backup itself cannot be read with a public key.
@@ -149,7 +150,16 @@ type folderBackup struct {
 	path   string
 	header wire.Header
 	err    error // why the header cannot be read
+	isRead bool
 }
+
+func (f *folderBackup) read(identities []age.Identity) {
+	f.header, f.err = readBackupHeader(f.path, identities)
+	f.isRead = true
+}
+
+// hasMAC is false for a file that is unread or unreadable.
+func (f *folderBackup) hasMAC() bool { return f.err == nil && f.header.HasMAC() }
 
 // reject reports a file that cannot be read, so that no older backup silently takes its place.
 func (f *folderBackup) reject() error {
@@ -173,7 +183,10 @@ func (a *app) chooseBackup(path, encryption string, identities []age.Identity) (
 	slices.SortStableFunc(readable, func(a, b *folderBackup) int {
 		return cmp.Or(cmp.Compare(b.header.Time, a.header.Time), cmp.Compare(b.header.Index, a.header.Index))
 	})
-	skipped := max(0, slices.IndexFunc(readable, func(f *folderBackup) bool { return f.header.HasMAC() }))
+	if newest := findFirstOfEachStore(readable); len(newest) > 1 {
+		return "", rejectStores(path, newest)
+	}
+	skipped := max(0, slices.IndexFunc(readable, (*folderBackup).hasMAC))
 	chosen := readable[skipped]
 	for i, f := range files {
 		if f.err != nil && i < slices.Index(files, chosen) {
@@ -195,6 +208,25 @@ func (a *app) chooseBackup(path, encryption string, identities []age.Identity) (
 	return chosen.path, nil
 }
 
+// findFirstOfEachStore ignores the backups without a MAC.
+func findFirstOfEachStore(files []*folderBackup) (first []*folderBackup) {
+	for _, f := range files {
+		if f.hasMAC() && !slices.ContainsFunc(first, func(other *folderBackup) bool { return other.header.Cluster == f.header.Cluster }) {
+			first = append(first, f)
+		}
+	}
+	return first
+}
+
+// rejectStores leaves the choice to the operator, because the newest backup may be that of an empty store that has replaced a lost one.
+func rejectStores(dir string, newest []*folderBackup) error {
+	text := fmt.Sprintf("%s has backups of %d different stores. The newest backup of each is:", dir, len(newest))
+	for _, f := range newest {
+		text += fmt.Sprintf("\n%s (store %s, last changed %s)", f.path, printable.Line(f.header.Cluster), f.header.Time.ISO())
+	}
+	return withHint(errors.New(text), "Name a file instead of the folder, or move the other backups away. `doorward backup inspect FILE` counts the records of a backup.")
+}
+
 // findOtherCandidate returns a backup that may be newer than the chosen one despite an earlier time, or nil. After a clock was
 // ahead, all backups have its time until a restore, which also raises the index.
 func findOtherCandidate(files []*folderBackup, chosen *folderBackup) *folderBackup {
@@ -209,7 +241,8 @@ func findOtherCandidate(files []*folderBackup, chosen *folderBackup) *folderBack
 }
 
 // readBackupHeaders returns at least one file, in the order of [backupsIn]. Each decryption with a passphrase takes a second, so it
-// omits the nightly backups that were saved more than a day before the newest change of another one.
+// omits the nightly backups that were saved more than a day before the newest change of another one. The oldest of those is read
+// anyway, and if it belongs to another store, so are the others.
 func readBackupHeaders(dir, encryption string, identities []age.Identity) (files []*folderBackup, _ error) {
 	backups, err := backupsIn(dir, encryption, damaged)
 	if err != nil {
@@ -220,23 +253,32 @@ func readBackupHeaders(dir, encryption string, identities []age.Identity) (files
 	}
 	var newest time.Time // of a nightly backup with a MAC, whose name fits its header
 	for _, info := range backups {
+		f := &folderBackup{path: filepath.Join(dir, info.Name())}
+		files = append(files, f)
 		named, isNightly := parseNightlyName(info.Name())
 		savedBy := named.Add(day)
 		if isNightly && savedBy.Before(newest) && encryption == forPassphrase {
 			continue
 		}
-		f := &folderBackup{path: filepath.Join(dir, info.Name())}
-		f.header, f.err = readBackupHeader(f.path, identities)
-		files = append(files, f)
+		f.read(identities)
 		if files[0].err != nil { // no other file can be chosen, so a wrong passphrase fails at once
 			break
 		}
 		changed := f.header.Time.Go()
-		if isNightly && f.err == nil && f.header.HasMAC() && changed.Before(savedBy) && changed.Before(time.Now()) && changed.After(newest) {
+		if isNightly && f.hasMAC() && changed.Before(savedBy) && changed.Before(time.Now()) && changed.After(newest) {
 			newest = changed
 		}
 	}
-	return files, nil
+	for _, f := range slices.Backward(files) {
+		if f.isRead {
+			continue
+		}
+		f.read(identities)
+		if f.hasMAC() && len(findFirstOfEachStore(files)) == 1 {
+			break
+		}
+	}
+	return slices.DeleteFunc(files, func(f *folderBackup) bool { return !f.isRead }), nil
 }
 
 func readBackupHeader(path string, identities []age.Identity) (wire.Header, error) {

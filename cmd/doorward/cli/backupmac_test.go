@@ -139,10 +139,11 @@ func TestOnlyNightlyBackupsThatCannotBeTheNewestStayUnread(t *testing.T) {
 		withoutMAC int
 		read       int
 	}{
-		"a week, and a manual backup": {map[int]int{7: 7, 6: 6, 5: 5, 4: 4, 3: 3, 2: 2, 1: 1, 0: 1}, -1, 3},
-		"a name in the future":        {map[int]int{30: 1, 5: 5, 2: 2}, -1, 2},
+		"a week, and a manual backup": {map[int]int{7: 7, 6: 6, 5: 5, 4: 4, 3: 3, 2: 2, 1: 1, 0: 1}, -1, 4},
+		"a name in the future":        {map[int]int{30: 1, 5: 5, 2: 2}, -1, 3},
 		"names that are too early":    {map[int]int{5: 20, 1: 21}, -1, 2},
-		"the newest has no MAC":       {map[int]int{9: 9, 5: 5, 1: 1}, 9, 2},
+		"the newest has no MAC":       {map[int]int{9: 9, 5: 5, 1: 1}, 9, 3},
+		"the oldest has no MAC":       {map[int]int{9: 9, 5: 5, 3: 3, 1: 1}, 1, 3},
 	} {
 		dir := t.TempDir()
 		for named, changed := range row.changed {

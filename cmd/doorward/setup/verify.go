@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/doorward/doorward/cmd/doorward/server"
+	"github.com/doorward/doorward/internal/glob"
 )
 
 // checkBackup runs the nightly job, and reads its file back with the passphrase.
@@ -20,14 +22,30 @@ func (r *run) checkBackup(ctx context.Context) error {
 			return err
 		}
 	}
+	earlier := listBackups(backupDir)
 	if err := systemctl(ctx, "restart", backupUnit); err != nil { // start would wait for the retry of a failed job
 		return describeFailure(ctx, backupUnit, errors.New("the backup failed"))
 	}
-	if err := executeAs(ctx, backupOwner, "", "backup", "inspect", backupDir, "--passphrase-file", passphraseFile); err != nil {
+	if err := executeAs(ctx, backupOwner, "", "backup", "inspect", findNewBackup(backupDir, earlier), "--passphrase-file", passphraseFile); err != nil {
 		return fmt.Errorf("the backup cannot be read: %w", err)
 	}
 	r.result.Backups = backupDir
 	return nil
+}
+
+func listBackups(dir string) []string {
+	paths, _ := glob.In(dir, "*.age") // the inspection reports an unreadable folder
+	return paths
+}
+
+// findNewBackup returns the file that was added to a folder, or else the folder. A folder is rejected if it has backups of another store.
+func findNewBackup(dir string, earlier []string) string {
+	for _, path := range listBackups(dir) {
+		if !slices.Contains(earlier, path) {
+			return path
+		}
+	}
+	return dir
 }
 
 // checkS3 lists the buckets at this host's gateway, even if clients use a load balancer.
