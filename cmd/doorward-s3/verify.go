@@ -62,7 +62,7 @@ func verify(args []string, out, terminal io.Writer) error {
 func checkCounts(v *private.Verifier, isStrict bool) error {
 	switch {
 	case v.Counts[private.Damaged].Load() > 0:
-		return errors.New("the directory has damaged objects: restore them from an intact copy, as docs/backups.md describes")
+		return errors.New("the directory has damaged objects: restore them from an intact copy, as docs/object-backups.md describes")
 	case v.Counts[private.Unreadable].Load() > 0:
 		return errors.New("some files cannot be read: if this is the server's account, correct their owner and mode; otherwise run the command as root")
 	case isStrict && v.Counts[private.Unchecked].Load()+v.Retimed > 0:

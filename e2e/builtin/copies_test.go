@@ -22,7 +22,7 @@ type copies struct {
 
 // readBlock returns the block of the guide that begins with a text, with the paths of the test.
 func (c *copies) readBlock(first string) string {
-	page, err := os.ReadFile("../../docs/backups.md")
+	page, err := os.ReadFile("../../docs/object-backups.md")
 	c.must(err)
 	found := regexp.MustCompile("(?s)```sh\n(" + regexp.QuoteMeta(first) + ".*?)```").FindSubmatch(page)
 	if found == nil {

@@ -115,11 +115,14 @@ func (u terminal) addUser(t *testing.T, name, flags string) terminal {
 	return terminal{ID: name, Secret: password, dev: u.dev, config: u.config}
 }
 
+func (u terminal) newS3Client() *s3.Client {
+	return s3.New(s3.Options{BaseEndpoint: &u.dev.S3, UsePathStyle: true, Region: "us-east-1", RetryMaxAttempts: 1,
+		Credentials: credentials.NewStaticCredentialsProvider(u.ID, u.Secret, u.Token)})
+}
+
 // upload sends a request to the gateway, and returns its error.
 func (u terminal) upload(t *testing.T, bucket, key string) error {
-	client := s3.New(s3.Options{BaseEndpoint: &u.dev.S3, UsePathStyle: true, Region: "us-east-1", RetryMaxAttempts: 1,
-		Credentials: credentials.NewStaticCredentialsProvider(u.ID, u.Secret, u.Token)})
-	_, err := client.PutObject(t.Context(), &s3.PutObjectInput{Bucket: &bucket, Key: &key, Body: strings.NewReader("")})
+	_, err := u.newS3Client().PutObject(t.Context(), &s3.PutObjectInput{Bucket: &bucket, Key: &key, Body: strings.NewReader("")})
 	return err
 }
 

@@ -23,7 +23,7 @@ func TestASitesFirstYear(t *testing.T) {
 
 func runYear(t *testing.T, released, script string) {
 	dir := stageFiles(t, released+".deb", "testdata/"+script, "testdata/year.sh", "testdata/hosts.sh", "testdata/objects.py",
-		"../../docs/upgrade.md", "../../docs/backups.md", "../../docs/replace-node.md", "../../docs/reference/settings.md")
+		"../../docs/upgrade.md", "../../docs/backups.md", "../../docs/object-backups.md", "../../docs/replace-node.md", "../../docs/reference/settings.md")
 	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Minute)
 	defer cancel()
 	run := exec.CommandContext(ctx, "unshare", "--mount", "--mount-proc", "--pid", "--fork", "--net", "--kill-child", "bash", script, t.TempDir(), cgroup(t))

@@ -99,8 +99,8 @@ func (l *listing) readVersions(ctx context.Context, s Server) error {
 	if err := s.Get(ctx, l.bucket, "", query, &page); err != nil {
 		return fmt.Errorf("list versions: %w", err)
 	}
-	if page.IsTruncated && (page.NextKeyMarker == "" || page.NextKeyMarker == l.versions.NextKeyMarker && page.NextVersionID == l.versions.NextVersionID) {
-		return errors.New("list versions: the S3 server truncated the listing without a new marker")
+	if err := page.CheckVersionMarkers(&l.versions); err != nil {
+		return fmt.Errorf("list versions: %w", err)
 	}
 	for _, v := range page.Version {
 		l.size.Bytes += v.Size

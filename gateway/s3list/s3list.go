@@ -2,6 +2,7 @@
 package s3list
 
 import (
+	"bytes"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -70,6 +71,36 @@ func ReadObjects(body io.Reader, token string) (p Page, next string, err error) 
 	return p, next, err
 }
 
+// Version is an entry of a listing of versions.
+type Version struct {
+	Entry
+	IsMarker bool
+}
+
+// ReadVersions reads the response to a ListObjectVersions request. It also returns the versions and delete markers in the order of the
+// document, which alone tells apart those with the same time.
+func ReadVersions(body []byte) (p Page, all []Version, err error) {
+	var order struct {
+		Elements []struct{ XMLName xml.Name } `xml:",any"`
+	}
+	for _, into := range []any{&p, &order} {
+		if err := Decode(bytes.NewReader(body), into); err != nil {
+			return Page{}, nil, err
+		}
+	}
+	if len(p.Contents) > 0 {
+		return Page{}, nil, errors.New("the S3 server returned a listing of objects instead of versions")
+	}
+	left := map[string][]Entry{"Version": p.Version, "DeleteMarker": p.DeleteMarker}
+	for _, element := range order.Elements {
+		if name := element.XMLName.Local; len(left[name]) > 0 {
+			all = append(all, Version{left[name][0], name == "DeleteMarker"})
+			left[name] = left[name][1:]
+		}
+	}
+	return p, all, nil
+}
+
 // NextToken returns the continuation token of the next page, given that of this one. It is empty only after the last page.
 func (p *Page) NextToken(token string) (string, error) {
 	if !p.IsTruncated {
@@ -89,6 +120,14 @@ func (p *Page) AddVersionMarkers(query url.Values) {
 	if p.NextVersionID != "" {
 		query.Set("version-id-marker", p.NextVersionID)
 	}
+}
+
+// CheckVersionMarkers rejects a truncated page of versions that would be read again after the previous one.
+func (p *Page) CheckVersionMarkers(previous *Page) error {
+	if p.IsTruncated && (p.NextKeyMarker == "" || p.NextKeyMarker == previous.NextKeyMarker && p.NextVersionID == previous.NextVersionID) {
+		return errors.New("the S3 server truncated the listing without a new marker")
+	}
+	return nil
 }
 
 // HasObjects reports whether the page has an object, a version or a delete marker.

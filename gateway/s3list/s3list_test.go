@@ -76,3 +76,34 @@ func FuzzReadObjects(f *testing.F) {
 		}
 	})
 }
+
+func TestVersionsKeepTheOrderOfTheDocument(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		elements := "<EncodingType>url</EncodingType>"
+		var want []Version
+		for i, name := range rapid.SliceOf(rapid.SampledFrom([]string{"Version", "DeleteMarker", "CommonPrefixes"})).Draw(t, "names") {
+			elements += fmt.Sprintf("<%s><Key>a+%d</Key></%[1]s>", name, i)
+			if name != "CommonPrefixes" {
+				want = append(want, Version{Entry{Key: fmt.Sprint("a ", i)}, name == "DeleteMarker"})
+			}
+		}
+		if _, got, err := ReadVersions([]byte(wrap(elements))); err != nil || !slices.Equal(got, want) {
+			t.Fatalf("got %v, %v; want %v", got, err, want)
+		}
+	})
+}
+
+func TestAListingOfObjectsIsNoListingOfVersions(t *testing.T) {
+	if _, _, err := ReadVersions([]byte(wrap("<Contents><Key>a</Key></Contents>"))); err == nil {
+		t.Error("it was accepted")
+	}
+}
+
+func FuzzReadVersions(f *testing.F) {
+	f.Add([]byte(wrap("<DeleteMarker><Key>a</Key></DeleteMarker><Version><Key>a</Key></Version>")))
+	f.Fuzz(func(t *testing.T, document []byte) {
+		if p, all, _ := ReadVersions(document); len(all) != len(p.Version)+len(p.DeleteMarker) {
+			t.Errorf("%+v has the versions %v", p, all)
+		}
+	})
+}

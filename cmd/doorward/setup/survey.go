@@ -18,7 +18,7 @@ import (
 	"github.com/doorward/doorward/gateway"
 )
 
-var errMissingBuckets = errors.New("some buckets cannot be served: restore them as docs/backups.md describes, and run `doorward setup` without flags.\n" +
+var errMissingBuckets = errors.New("some buckets cannot be served: restore them as docs/object-backups.md describes, and run `doorward setup` without flags.\n" +
 	"To accept their loss, run `doorward setup --without-objects`. Then create each bucket again, or delete its record with `doorward bucket delete`")
 
 // surveyStorage precedes the start of the gateway, which would replace its recorded retention, and delete events.

@@ -67,7 +67,7 @@ eventually grep dump acknowledged
 on store-1 "doorward-s3 --verify $data"
 test ! -e writer-stopped
 # The server stays stopped until the writer has noticed, so the copy must have every write.
-block backups.md '#!/bin/bash' >copy-objects
+block object-backups.md '#!/bin/bash' >copy-objects
 on store-1 "mkdir /mnt/backup/objects; echo mirror >/mnt/backup/objects/kept
 	systemctl() { command systemctl \"\$@\" && timeout 120 sh -c 'until test -e /run/test/writer-stopped; do sleep 0.1; done'; }
 	(export -f systemctl; bash /run/test/copy-objects)" | grep ' 0 unchecked, 0 unreadable, 0 damaged'
@@ -85,11 +85,11 @@ on store-1 "truncate -s 4096 $data/s3/photos/large; touch -r $latest/s3/photos/l
 rejected "(file '.*/s3/photos/large')" on store-1 'bash /run/test/copy-objects'
 test "$(readlink vault/copies/latest)" = "$first_copy"
 on store-1 'systemctl is-active doorward-objects'
-follow store-1 backups.md 'touch /var'
+follow store-1 object-backups.md 'touch /var'
 rejected $data.restoring on store-1 'bash /run/test/copy-objects'
 fails on store-1 'systemctl is-active doorward-objects'
-follow store-1 backups.md 'cp --preserve'
-follow store-1 backups.md 'rm /var'
+follow store-1 object-backups.md 'cp --preserve'
+follow store-1 object-backups.md 'rm /var'
 check_objects
 objects describe later | diff expected-later -
 on store-1 'bash /run/test/copy-objects'
@@ -106,10 +106,10 @@ begin 'damage a file, and restore its bucket'
 on store-1 "dd if=/dev/zero of=$data/s3/photos/large bs=4096 seek=2100 count=1 conv=notrunc
 	touch -r $latest/s3/photos/large $data/s3/photos/large"
 rejected 'damaged: bucket photos, key "large"' on store-1 "doorward-s3 --verify $data"
-follow store-1 backups.md 'touch /var'
+follow store-1 object-backups.md 'touch /var'
 on store-1 "rm -r $data/{s3,backend/versions}/photos"
-follow store-1 backups.md 'rsync -aXR'
-follow store-1 backups.md 'rm /var'
+follow store-1 object-backups.md 'rsync -aXR'
+follow store-1 object-backups.md 'rm /var'
 check_objects
 
 begin 'lose the disk, and restore it, at first without attributes'
@@ -118,14 +118,14 @@ stays_stopped
 on store-1 "rsync -a $latest/ $data/"
 stays_stopped
 rejected 'rsync -aX' on store-1 "doorward-s3 --verify $data"
-follow store-1 backups.md 'rsync -aX /mnt'
+follow store-1 object-backups.md 'rsync -aX /mnt'
 on store-1 'systemctl start doorward-objects'
 check_objects
 
 begin 'lose the first host, and bring it back into the cluster'
 admin user create newer-than-the-backup
 replace_first_host s3-1
-follow $first backups.md 'rsync -aX /mnt'
+follow $first object-backups.md 'rsync -aX /mnt'
 eventually doorward --endpoint https://store-2:8470 user create newer-than-the-loss
 for flags in '' '--restore /var/lib/doorward-backup' '--join store-2'; do rejected replace-node.md on $first "doorward setup $flags"; done
 follow $first replace-node.md '. /etc/doorward/client.sh' | grep 'is now 400 instead of 90'
@@ -145,9 +145,9 @@ grep 'is now 400 instead of 90' output
 fails grep -e 'Doorward is running' -e ledger output
 on $first 'grep "keep_days:.*400" /etc/doorward/gateway.yaml'
 rejected --without-objects on $first 'doorward setup'
-follow $first backups.md 'touch /var'
-follow $first backups.md 'rsync -aXR'
-follow $first backups.md 'rm /var'
+follow $first object-backups.md 'touch /var'
+follow $first object-backups.md 'rsync -aXR'
+follow $first object-backups.md 'rm /var'
 on $first 'doorward setup' | grep 'Doorward is running'
 check_objects
 grep -r 400 disk-s3-2/s3/doorward-access-log/retention
