@@ -47,7 +47,7 @@ func TestReferenceListsTheMetrics(t *testing.T) {
 	var alerts strings.Builder
 	alerts.WriteString("| alert | if | for | meaning and action |\n|---|---|---|---|\n")
 	found := alert.FindAllStringSubmatch(string(rules), -1)
-	filledIn := strings.NewReplacer("{{ $labels.instance }}", "INSTANCE", "{{ $labels.directory }}", "DIRECTORY", "{{ $labels.code }}", "CODE", "{{ $value }}", "NUMBER", "{{ $value | humanizeDuration }}", "TIME", "{{ $value | humanizePercentage }}", "PERCENT")
+	filledIn := strings.NewReplacer("{{ $labels.instance }}", "INSTANCE", "{{ $labels.directory }}", "DIRECTORY", "{{ $labels.code }}", "CODE", "{{ $labels.bucket }}", "BUCKET", "{{ $value }}", "NUMBER", "{{ $value | humanizeDuration }}", "TIME", "{{ $value | humanizePercentage }}", "PERCENT")
 	for _, a := range found {
 		fmt.Fprintf(&alerts, "| %s | `%s` | %s | %s |\n", a[1], a[2], a[3], filledIn.Replace(a[4]))
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -40,8 +41,21 @@ func (g *Gateway) newScheduler(s *backendServer, now func() time.Time) *measure.
 		Server: measuredServer{s}, Sidecar: measuringSidecar{g, s}, Idle: &s.idleBuckets, QuotasOnly: s.config.MeasureQuotasOnly,
 		SkipsOperator: s.config.sharedFiles && !s.config.MeasureAllBuckets,
 		Skip:          g.accessLog.IsOwnBucket, Backend: s.config.Backend.Host, Logger: g.config.Logger, Now: now,
-		Report: func(err error) { s.unmeasured.set(err) },
+		Report:       func(err error) { s.unmeasured.set(err) },
+		ReportQuotas: func(percents map[string]uint16) { s.quotaPercents.Store(&percents) },
 	})
+}
+
+// QuotaPercents returns, for each measured bucket that counts toward a quota, the highest utilization among its quotas and those of
+// its account.
+func (g *Gateway) QuotaPercents() map[string]uint16 {
+	all := map[string]uint16{}
+	for _, s := range g.all {
+		if percents := s.quotaPercents.Load(); percents != nil {
+			maps.Copy(all, *percents)
+		}
+	}
+	return all
 }
 
 // noteWrite ends the long pause of an idle bucket. So does an upload that a quota rejects, because another gateway may have freed space.

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/doorward/doorward/authz/s3"
+	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar"
@@ -36,7 +38,21 @@ func (x *exchange) checkCopyQuota() error {
 		return err
 	}
 	x.record.Refused, x.record.Account = true, d.Account
-	return sidecar.QuotaExceeded
+	return x.describeFullQuota(sidecar.QuotaExceeded)
+}
+
+var errNoRoomToRestore = newS3Error(sidecar.QuotaExceeded.Code, sidecar.QuotaExceeded.Status,
+	"The quota of the bucket or its account leaves no room for a copy of this version. If the object was deleted, `doorward bucket undelete` "+
+		"restores it without a copy, and needs s3:DeleteObjectVersion. Otherwise, ask your storage administrator for a higher quota.")
+
+// describeFullQuota replaces the usual error for the copy of a version onto its own key, because the advice to delete old versions
+// would destroy what the client is restoring.
+func (x *exchange) describeFullQuota(usual *sigv4.Error) *sigv4.Error {
+	source, _, hasVersion := strings.Cut(x.decision.CopySource, "?versionId=")
+	if hasVersion && isEscaped(source, x.decision.Bucket+"/"+x.decision.Key) {
+		return errNoRoomToRestore
+	}
+	return usual
 }
 
 // updateQuota adds s to the usage of its bucket, and returns the bucket's quota state.

@@ -96,12 +96,24 @@ func TestCopiesCountWithTheirSize(t *testing.T) {
 			measure(1)
 			try("what fits", "a", "source", 200, "")
 			try("a version that does not", "a", "source?versionId=old", 403, "<Code>QuotaExceeded</Code>")
+			try("a version onto its own key", "source", "source?versionId=old", 403, "bucket undelete")
+			try("a version onto another key", "a", "source?versionId=old", 403, "Delete objects and their old versions")
 			try("a part", "a?partNumber=1&uploadId=u", "source", 200, "")
 			try("a part of a part", "a?partNumber=1&uploadId=u", "source", 200, "", "X-Amz-Copy-Source-Range", "bytes=10-109")
 			try("one byte too many", "a?partNumber=1&uploadId=u", "source", 403, "QuotaExceeded", "X-Amz-Copy-Source-Range", "bytes=0-99")
 			try("an object onto itself, for another type", "source", "source", 200, "", "X-Amz-Metadata-Directive", "REPLACE")
 			try("a source that is encrypted with another key", "a", "secret", 400, "did not report the size", "X-Amz-Copy-Source-Server-Side-Encryption-Customer-Key", "guessed")
 			try("with the right one", "a", "secret", 403, "QuotaExceeded", "X-Amz-Copy-Source-Server-Side-Encryption-Customer-Key", "key")
+			measureAfter(0)
+			if percent := gateway.QuotaPercents(); percent[bucket] < 90 {
+				t.Errorf("with 900 of 1000 bytes: %v", percent)
+			}
+			quota.Storage = 1
+			if _, err := client.Change(t.Context(), operator(t), v1.UpdateAccount, v1.AccountChange{Limits: &quota}, v1.AccountName.Is("copying-"+way)); err != nil {
+				t.Fatal(err)
+			}
+			settle(t)
+			try("a version onto its own key, which the sidecar rejects", "source", "source?versionId=old", 403, "bucket undelete")
 		})
 	}
 }

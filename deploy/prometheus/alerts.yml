@@ -137,3 +137,8 @@ groups:
         expr: increase(doorward_gateway_access_log_dropped_events_total[10m]) > 0
         annotations:
           summary: "The gateway at {{ $labels.instance }} has dropped access log events, because it could not store them in time. `doorward activity` shows the gaps."
+      - alert: DoorwardQuotaNearlyFull
+        expr: max by (bucket) (last_over_time(doorward_gateway_account_quota_used_ratio[5m])) >= 0.8
+        for: 10m
+        annotations:
+          summary: "The bucket {{ $labels.bucket }} or its account uses {{ $value | humanizePercentage }} of a quota, and uploads fail at 100%. `doorward bucket show` and `doorward account show` print the usage."

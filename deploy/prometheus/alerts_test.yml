@@ -35,6 +35,7 @@ tests:
       - {series: 'doorward_gateway_requests_total{instance="s3-1:8476", status="5xx"}', values: "0+1x1500"}
       - {series: 'doorward_gateway_backend_credentials_renewal_failing{instance="s3-1:8476"}', values: "0x603 1 0x896"}
       - {series: 'doorward_gateway_access_log_dropped_events_total{instance="s3-1:8476"}', values: "7x1500"}
+      - {series: 'doorward_gateway_account_quota_used_ratio{instance="s3-1:8476", bucket="photos"}', values: "0.79x600 0.95x2 0.79x896"}
       - {series: 'doorward_health_condition{instance="store-1:8470", code="single_voter", severity="note"}', values: "1x1500"}
       - {series: 'doorward_health_condition{instance="store-1:8470", code="node_unreachable", severity="warning"}', values: "0x598 1x7 0x893"}
       - {series: 'doorward_health_condition{instance="store-1:8470", code="server_unreachable", severity="outage"}', values: "0x1500"}
@@ -66,6 +67,17 @@ tests:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 65m
         exp_samples: [{labels: '{alertname="DoorwardNodeMissing"}', value: 1}]
+  - name: a nearly full bucket fires once for all gateways, and outlasts a failed poll
+    interval: 1m
+    input_series:
+      - {series: 'doorward_node_leader{instance="store-1:8470"}', values: "1x70"}
+      - {series: 'doorward_gateway_account_quota_used_ratio{instance="s3-1:8476", bucket="photos"}', values: "0.8x57 stale 0.8x10"}
+      - {series: 'doorward_gateway_account_quota_used_ratio{instance="s3-2:8476", bucket="photos"}', values: "0.8x57 stale 0.8x10"}
+      - {series: 'doorward_gateway_account_quota_used_ratio{instance="s3-1:8476", bucket="videos"}', values: "0.79x70"}
+    promql_expr_test:
+      - expr: 'count by (alertname, bucket) (ALERTS{alertstate="firing"})'
+        eval_time: 1h
+        exp_samples: [{labels: '{alertname="DoorwardQuotaNearlyFull", bucket="photos"}', value: 1}]
   - name: a bad one
     interval: 1m
     input_series:
@@ -97,6 +109,7 @@ tests:
       - {series: 'doorward_gateway_requests_total{instance="s3-1:8476", status="5xx"}', values: "0+10x3000"}
       - {series: 'doorward_gateway_backend_credentials_renewal_failing{instance="s3-1:8476"}', values: "1x3000"}
       - {series: 'doorward_gateway_access_log_dropped_events_total{instance="s3-1:8476"}', values: "0+1x3000"}
+      - {series: 'doorward_gateway_account_quota_used_ratio{instance="s3-1:8476", bucket="photos"}', values: "0.8x3000"}
       - {series: 'doorward_health_condition{instance="store-1:8470", code="ldap_directory_failing", severity="warning"}', values: "1x3000"}
       - {series: 'doorward_health_condition{instance="s3-1:8476", code="server_unreachable", severity="outage"}', values: "1x3000"}
     promql_expr_test:
@@ -130,3 +143,4 @@ tests:
           - {labels: '{alertname="DoorwardBucketsClosed"}', value: 1}
           - {labels: '{alertname="DoorwardBackendCredentialsNotRenewed"}', value: 1}
           - {labels: '{alertname="DoorwardAccessLogEventsLost"}', value: 1}
+          - {labels: '{alertname="DoorwardQuotaNearlyFull"}', value: 1}

@@ -1,6 +1,10 @@
 package metrics
 
 import (
+	"cmp"
+	"maps"
+	"slices"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/doorward/doorward/gateway"
@@ -47,5 +51,30 @@ func (c diskCollector) Collect(to chan<- prometheus.Metric) {
 			to <- prometheus.MustNewConstMetric(diskBytes, prometheus.GaugeValue, float64(s.DiskUsed), b.Name(), "used")
 			to <- prometheus.MustNewConstMetric(diskBytes, prometheus.GaugeValue, float64(s.DiskFree), b.Name(), "free")
 		}
+	}
+}
+
+var quotaUsed = describeMetric("account_quota_used_ratio", "Highest utilization among the quotas of a bucket and its account; 1 is full. Absent while it is unknown.", "bucket")
+
+// WatchQuotas adds the gauge of [gateway.Gateway.QuotaPercents], if the metrics name accounts. Call it before m is registered.
+func (m *Metrics) WatchQuotas(percents func() map[string]uint16) {
+	if m.payers != nil {
+		m.all = append(m.all, quotaCollector(percents))
+	}
+}
+
+type quotaCollector func() map[string]uint16
+
+// Describe implements [prometheus.Collector].
+func (quotaCollector) Describe(to chan<- *prometheus.Desc) { to <- quotaUsed }
+
+// Collect implements [prometheus.Collector]. Of more than [maxPayers] buckets, it reports the fullest.
+func (read quotaCollector) Collect(to chan<- prometheus.Metric) {
+	percents := read()
+	buckets := slices.SortedFunc(maps.Keys(percents), func(a, b string) int {
+		return cmp.Or(cmp.Compare(percents[b], percents[a]), cmp.Compare(a, b))
+	})
+	for _, bucket := range buckets[:min(len(buckets), maxPayers)] {
+		to <- prometheus.MustNewConstMetric(quotaUsed, prometheus.GaugeValue, float64(percents[bucket])/100, bucket)
 	}
 }
