@@ -30,6 +30,16 @@ func TestCallersAreToldWhoTheyAreAndWhatTheyMayAdminister(t *testing.T) {
 	if partial := w.mustJSON(carol, "GET", "/v1/caller", "")["partial"]; !slices.Equal(partial.([]any), []any{"doorward:ReadAudit"}) {
 		t.Errorf("a user who may do something on some resources: %v", partial)
 	}
+	for name, row := range map[string]struct{ action, resource string }{
+		"biller": {"doorward:ListUsage", "arn:aws:doorward:::bucket/photos"},
+		"reader": {"doorward:SearchAccessLog", "arn:aws:doorward:::bucket/team-*"},
+		"viewer": {"doorward:GetBucket", "arn:aws:s3:::photos"},
+	} {
+		partial, _ := w.mustJSON(w.user(name, allow(row.action, row.resource)), "GET", "/v1/caller", "")["partial"].([]any)
+		if !slices.Equal(partial, []any{row.action}) {
+			t.Errorf("a user with %s on some buckets: %v", row.action, partial)
+		}
+	}
 	boss := w.user("boss", allow("*", "*"))
 	w.tenant("mia", allow("*", "*"))
 	w.sent = http.Header{call.AccountHeader: {"other"}}

@@ -63,8 +63,14 @@ func credentialKind(who *authz.Identity) iam.Kind {
 
 // allowsSome reports whether the action is allowed on any resource that its statements name. A pattern matches itself.
 func allowsSome(c *call.Call, own authz.Bundle, action string) bool {
+	prefix := "arn:aws:iam::" + string(c.Caller.Account) + ":"
+	if policy.IsBucketReport(action) {
+		prefix = "arn:aws:doorward:::"
+	} else if action == v1.GetBucket.Permission {
+		prefix = "arn:aws:s3:::"
+	}
 	return slices.ContainsFunc(own.Paths(c.RequestFor(action, call.Target{ARN: "*"})), func(path policy.Pattern) bool {
-		return c.Allows(own, action, iam.ARN("arn:aws:iam::"+string(c.Caller.Account)+":"+patternText(path)))
+		return c.Allows(own, action, iam.ARN(prefix+patternText(path)))
 	})
 }
 

@@ -3,7 +3,7 @@
 import { enter, list, may, v1 } from "../api.js";
 import { meter } from "../chart.js";
 import { finder } from "../finder.js";
-import { asSeen, dialog, reveal, risky, sizes, toggle } from "../form.js";
+import { asSeen, dialog, reveal, sizes, toggle, wrong } from "../form.js";
 import { face } from "../icons.js";
 import { button, code, element, facts, go, head, link, many, menu, named, refresh, section, since, size, state, title } from "../view.js";
 import { aboutTheLog, isLogAccount } from "../components/logbucket.js";
@@ -13,11 +13,16 @@ import { serviceControl } from "../components/servicecontrol.js";
 
 const path = (id) => ["accounts", id];
 
+const firstName = "First account";
+
+// nameOf adds the ID to a tenant that is named like the first account.
+const nameOf = ({ id, name }) => (name?.toLowerCase() === firstName.toLowerCase() ? `${name} (tenant ${id})` : name || firstName);
+
 export const accounts = () => [
   title("Accounts", may("doorward:CreateAccount") && button("Create an account", create, "main", "plus")),
   finder({
     titles: ["Account", "Storage", "Resources", "Created"], headers: ["Account", "Storage", "Has", "Created"], records: (asked) => list(["accounts"], "accounts", asked), stored: true, name: (a) => a.name || a.id, file: "accounts",
-    cells: (a) => [named(face("", "tenant"), link(a.name || "First account", "accounts", a.id), a.status !== "Active" && state(a.status)), ...use(a), since(a.created)], empty: "None.",
+    cells: (a) => [named(face("", "tenant"), link(nameOf(a), "accounts", a.id), a.status !== "Active" && state(a.status)), ...use(a), since(a.created)], empty: "None.",
     kinds: { all: ["All"], "nearly-full": ["Near a quota"] },
   }),
 ];
@@ -51,7 +56,7 @@ export const tenant = (id) => [identity(id), isLogAccount(id) && aboutTheLog("Th
 const identity = (id) => {
   const name = element("span", {}, id), about = element("span"), tools = element("span", { class: "buttons" });
   const page = section("Usage and quotas", async (again) => show(id, again, (account, ...held) => {
-    name.textContent = account.name || "First account";
+    name.textContent = nameOf(account);
     about.replaceChildren("Account ID ", code(account.id), ...[account.email && ` · ${account.email}`, account.status !== "Active" && state(account.status)].filter(Boolean));
     tools.replaceChildren(...held.flat().filter(Boolean));
   }));
@@ -82,8 +87,16 @@ async function show(id, again, heading) {
     !account.first && may("doorward:UpdateAccount") && button("Limit POSIX IDs", setRange),
     !account.first && may("doorward:ReplaceAccountRootKey") && button("Replace the root key", () => replaceRootKey(id, again)),
     !account.first && may("doorward:UpdateAccount") && toggle(name, account.status, (status) => change({ status }), again),
-    !account.first && may("doorward:DeleteAccount") && risky("Delete", name, contents(account.has), () => v1("DELETE", path(id), { parameters: { cascade: true } }), () => go("accounts"), account.has.length > 0 && name)));
+    !account.first && may("doorward:DeleteAccount") && button("Delete", () => remove(account), "danger")));
+  const review = async () => {
+    await enter(id);
+    go("providers");
+    refresh();
+  };
   return [
+    account.pending_providers && element("p", { class: "warning" },
+      `Identity providers that await your approval: ${account.pending_providers.join(", ")}. `,
+      may("doorward:EnterAccount") && button("Review in this account", review)),
     now.storage_bytes >= 0 && [element("div", { class: "sum" }, element("strong", {}, size(now.storage_bytes)), most ? `of ${size(most)} used, ` : "used, ", many(now.objects || 0, "file"), " in ", many(now.buckets || 0, "bucket"), now.measured && [". Measured ", since(now.measured), "."]), most && meter(now.storage_bytes, most, `${size(now.storage_bytes)} of ${size(most)}`)],
     quotaTable(account, [...new Set([...often, ...limited(account)])].filter((quota) => quota !== "storage_bytes" || !(now.storage_bytes >= 0))),
     owned.length > 0 && !account.first && facts({ Buckets: owned.map((name, i) => [i > 0 && ", ", link(name, "buckets", name, isLogAccount(id) ? "log" : "policy")]) }),
@@ -94,11 +107,26 @@ async function show(id, again, heading) {
 
 const listed = ({ kind, count, names }) => `${many(count, kind)} (${names.slice(0, 5).join(", ")}${count > 5 ? ", …" : ""})`;
 
+// remove needs a separate confirmation for the transfer of buckets.
+function remove({ id, name, has }) {
+  const hasBuckets = has.some(({ kind }) => kind === "bucket");
+  return dialog({
+    title: `Delete ${name}?`, text: contents(has), verb: "Delete", danger: true, typed: has.length > 0 && name,
+    fields: hasBuckets ? [{ name: "take", boxes: [["yes", "Transfer the buckets to my account"]] }] : [],
+    run: ({ take }) => {
+      if (hasBuckets && !take.length) throw wrong("take", "Confirm the transfer, or first delete or reassign the buckets.");
+      return v1("DELETE", path(id), { parameters: { cascade: true, ...(hasBuckets && { take_buckets: true }) } });
+    },
+    again: () => go("accounts"), done: "Done.",
+  });
+}
+
 // contents says what goes with an account, and that its buckets stay.
 function contents(has) {
   const gone = has.filter(({ kind }) => kind !== "bucket"), buckets = has.find(({ kind }) => kind === "bucket");
   return [
     gone.length ? `Sign-in to the account stops working, and its identities are deleted: ${gone.map(listed).join("; ")}. You can undo this under Logs, Changes.` : "Sign-in to the account stops working. You can undo this under Logs, Changes.",
     buckets && `No object is deleted. Your own account takes over ${listed(buckets)}. Bucket policies are removed.`,
+    buckets && "Each user of your account with a policy for all buckets, such as readonly, can then read these files.",
   ].filter(Boolean);
 }

@@ -6,7 +6,7 @@ import { asSeen, dialog, sizes } from "../form.js";
 import { face } from "../icons.js";
 import { traffic } from "../traffic.js";
 import { button, element, facts, head, listed, many, menu, note, number, problem, refresh, section, since, size, tabs } from "../view.js";
-import { accessLog, maySearchLog } from "../components/accesslog.js";
+import { accessLog } from "../components/accesslog.js";
 import { approvers } from "../components/approvers.js";
 import { measureHint, openTo } from "../components/bucketlist.js";
 import { bucketRecord } from "../components/bucketpolicy.js";
@@ -22,28 +22,50 @@ import { lookUpBucket } from "../components/pickers.js";
 import { fileBrowser } from "../storage/browser.js";
 import { bucketSettings, readableSettings } from "../storage/settings.js";
 
-const recordOf = (name) => (may("doorward:GetBucket") ? v1("GET", ["buckets", name]).catch((error) => {
+/** The permissions that a policy can limit to one bucket, with the start of their ARNs. */
+const reports = {
+  "doorward:GetBucket": "arn:aws:s3:::",
+  "doorward:ListUsage": "arn:aws:doorward:::bucket/",
+  "doorward:SearchAccessLog": "arn:aws:doorward:::bucket/",
+};
+
+/** Returns those of the actions that the user is allowed on a bucket. */
+async function findAllowed(actions, name) {
+  const answers = await Promise.all(actions.map((action) => mayCall(action, reports[action] + name).catch(() => false)));
+  return actions.filter((_, i) => answers[i]);
+}
+
+const recordOf = (name, mayHere) => (mayHere("doorward:GetBucket") ? v1("GET", ["buckets", name]).catch((error) => {
   if (error.code !== "NoSuchEntity") throw error;
   return { etag: error.etag };
 }) : Promise.resolve({}));
 
 // bucket is the page of one. A part of its address says which tab, and for files and access which folder or file.
 export function bucket(name, tab = "files", key = "") {
-  if (name !== defaultLogBucket && tab !== "log") return ordinary(name, tab, key);
+  const limited = Object.keys(reports).filter((action) => might(action) && !may(action));
+  const mayBeLog = name === defaultLogBucket || tab === "log";
+  if (!mayBeLog && !limited.length) return ordinary(name, tab, key, may);
   const place = element("p", { class: "note", "aria-busy": "true" }, "Loading…");
-  const log = () => [head(["buckets", "Buckets"], face("", "bucket"), name), aboutTheLog("This bucket stores"), limits(name)];
-  recordOf(name).then((known) => place.isConnected && place.replaceWith(...(isForeignLog(known) ? log() : ordinary(name, tab, key)).flat(Infinity).filter(Boolean)), (error) => place.replaceWith(problem(error)));
+  const load = async () => {
+    const allowed = await findAllowed(limited, name), mayHere = (action) => may(action) || allowed.includes(action);
+    const isLog = mayBeLog && isForeignLog(await recordOf(name, mayHere));
+    if (!place.isConnected) return;
+    const page = isLog ? [head(["buckets", "Buckets"], face("", "bucket"), name), aboutTheLog("This bucket stores"), limits(name, mayHere)]
+      : ordinary(name, tab, key, mayHere);
+    place.replaceWith(...page.flat(Infinity).filter(Boolean));
+  };
+  load().catch((error) => place.replaceWith(problem(error)));
   return place;
 }
 
 const frozen = "This bucket is frozen while it moves to another S3 server. You can read files, but uploads and deletions fail until the operator finishes or cancels the move.";
 
-function ordinary(name, tab, key) {
+function ordinary(name, tab, key, mayHere) {
   const about = element("span"), tools = element("span", { class: "buttons" }), notice = element("section", { class: "notice" });
   const warn = (text) => notice.replaceChildren(...(text ? [element("p", { class: "warning", role: "status" }, text)] : []));
-  notice.again = () => Promise.all([recordOf(name), lookUpBucket(name)]).then(([known, state]) => {
+  notice.again = () => Promise.all([recordOf(name, mayHere), lookUpBucket(name)]).then(([known, state]) => {
     const held = known.stored && `${size(known.stored.storage_bytes)} in ${many(known.stored.objects, "file")}`;
-    const access = openTo(known) || may("doorward:GetBucket") && "Private";
+    const access = openTo(known) || mayHere("doorward:GetBucket") && "Private";
     about.replaceChildren(...(state === "missing" ? [] : [held, access]).filter(Boolean).flatMap((part, i) => (i ? [" · ", part] : [part])));
     warn(state === "missing" ? `There is no bucket ${name}.` : known.frozen && frozen);
   }).catch(() => {}); // the tabs report errors
@@ -55,8 +77,11 @@ function ordinary(name, tab, key) {
     ...(maySee() && { Access: () => [holders(name, key, (at) => ["buckets", name, "access", at]), may("doorward:ListRefusedRequests") && refusals({ bucket: name }, "Recent denied requests"), approvers(name)] }),
     Links: () => links(undefined, name),
     ...(settings && { Settings: () => bucketSettings(name, settings) }),
-    ...(may("doorward:GetBucket") && { "Storage and limits": () => [limits(name), may("doorward:ListUsage") && traffic(name)], Policy: () => bucketRecord(name) }),
-    ...(maySearchLog() && { Requests: () => accessLog({ bucket: name, key }) }),
+    ...(mayHere("doorward:GetBucket")
+      ? { "Storage and limits": () => [limits(name, mayHere), mayHere("doorward:ListUsage") && traffic(name)] }
+      : mayHere("doorward:ListUsage") && { Usage: () => traffic(name) }),
+    ...(may("doorward:GetBucket") && { Policy: () => bucketRecord(name) }),
+    ...(who.s3_url && mayHere("doorward:SearchAccessLog") && { Requests: () => accessLog({ bucket: name, key }) }),
     ...changesTab("bucket/" + name),
   }, tab)];
   if (settings && tab !== "settings") { // the tab is for users who can read at least one setting
@@ -81,8 +106,8 @@ async function accountQuota(id = who.account) {
     `The account ${account.name} has a quota of ${listed(quotas)} for all its buckets.`, used >= 0 && ` It uses ${size(used)}.`);
 }
 
-const limits = (name) => section("Storage and limits", async (again) => {
-  const { limits: now = {}, stored, etag, account } = await recordOf(name), most = now.storage_bytes, used = stored?.storage_bytes;
+const limits = (name, mayHere) => section("Storage and limits", async (again) => {
+  const { limits: now = {}, stored, etag, account } = await recordOf(name, mayHere), most = now.storage_bytes, used = stored?.storage_bytes;
   const set = () => dialog({
     title: `Limits of ${name}`, verb: "Save", again, done: "Saved. It applies now.", text: "Leave a field empty for no limit. Account quotas still apply.",
     fields: [
@@ -94,7 +119,7 @@ const limits = (name) => section("Storage and limits", async (again) => {
     request: (values) => limitsIn(values, Object.keys(values).filter((quota) => values[quota])),
     sentence: describeLimits,
     run: async (body) => {
-      const seen = etag && await asSeen(now, () => recordOf(name), (one) => one.limits || {});
+      const seen = etag && await asSeen(now, () => recordOf(name, mayHere), (one) => one.limits || {});
       return v1("PUT", ["buckets", name, "limits"], { seen, body });
     },
   });

@@ -8,7 +8,7 @@ import { can } from "./guard.js";
 import { isFolder } from "./paths.js";
 import { runAll } from "./pool.js";
 import { moveOrCopy, rename } from "./transferdialog.js";
-import { deleteWarning } from "./versioning.js";
+import { deleteWarning, restoreWarning } from "./versioning.js";
 import { purgeDeleted, restoreDeleted } from "./versions.js";
 
 /** @typedef {import("./paths.js").Entry} Entry */
@@ -84,9 +84,9 @@ export function selectionActions(bucket, access, reload) {
  * @param {boolean} mayPurge
  */
 export const deletedActions = (bucket, access, mayPurge) => [
-  ...(can(access, "write") ? [{
+  ...(can(access, "write") || mayPurge ? [{
     verb: "Restore",
-    text: "Each file is restored with the content that it had before it was deleted.",
+    describe: async () => `Each file is restored with the content that it had before it was deleted. ${await restoreWarning(bucket)}`,
     run: (/** @type {Entry} */ { key }) => restoreDeleted(bucket, key),
   }] : []),
   ...(mayPurge ? [{

@@ -25,6 +25,24 @@ async function versioningState(bucket) {
   return getVersioning(bucket).catch(() => "Unknown");
 }
 
+/** While versioning is suspended, each write or deletion replaces the version null, even if that is not the current one. */
+const suspendedLoss = "content that was written without versioning is lost, even in an earlier version.";
+
+/**
+ * Describes what a change destroys if versioning is or may be suspended. It returns "" for other states.
+ * @param {string} state
+ */
+const describeSuspension = (state) => ({
+  Suspended: `Versioning is suspended: ${suspendedLoss}`,
+  Unknown: `If versioning is suspended, ${suspendedLoss}`,
+})[state] || "";
+
+/**
+ * Describes what the copy of a version over its file can destroy. It returns "" if nothing.
+ * @param {string} bucket
+ */
+export const restoreWarning = async (bucket) => describeSuspension(await versioningState(bucket));
+
 /**
  * Describes whether a deletion can be undone.
  * @param {string} bucket
@@ -36,10 +54,10 @@ export async function deleteWarning(bucket, keys) {
   if (state === "Enabled") return "Versioning is enabled: deleted files can be restored under Deleted files.";
   if (state === "Off") return "Versioning is off: this cannot be undone.";
   if (keys.length === 1 && !isFolder(keys[0]) && await hasVersion(bucket, keys[0])) {
-    return "This file is versioned: it can be restored under Deleted files.";
+    return `This file is versioned: it can be restored under Deleted files. ${describeSuspension(state)}`;
   }
   return state === "Suspended"
-    ? "Versioning is suspended: files that were not written while it was enabled cannot be restored."
+    ? describeSuspension(state)
     : "You cannot see the versioning setting of this bucket. Without versioning, this cannot be undone.";
 }
 
@@ -62,13 +80,13 @@ export async function replaceWarning(bucket) {
   const state = await versioningState(bucket);
   if (state === "Enabled") return "Versioning is enabled: replaced content is kept as an earlier version.";
   if (state === "Unknown") return "Unless the bucket has versioning, replaced content is lost.";
-  return `Versioning is ${state.toLowerCase()}: replaced content is lost.`;
+  return describeSuspension(state) || "Versioning is off: replaced content is lost.";
 }
 
 /** @type {Record<string, string>} */
 const meanings = {
   Enabled: "Deleted and replaced files can be restored. Earlier versions use storage.",
-  Suspended: "Existing versions are kept, but new changes cannot be undone.",
+  Suspended: `New changes cannot be undone. When a file is replaced or deleted, ${suspendedLoss}`,
   Off: "Deleted and replaced files cannot be restored.",
 };
 

@@ -1,12 +1,15 @@
 // Earlier versions of a file, and the restoration of deleted files.
 
 import { mayCall, own } from "../api.js";
+import { dialog } from "../form.js";
 import { s3, versionsOf } from "../s3.js";
 import { table } from "../table.js";
 import { badge, button, note, renew, section, size, tell, when } from "../view.js";
 import { downloadFile } from "./download.js";
 import { can } from "./guard.js";
 import { copyObject, headObject } from "./objects.js";
+import { restoreWarning } from "./versioning.js";
+import { childText, getConfiguration } from "./xml.js";
 
 /** @typedef {{key: string, id: string, latest: boolean, size?: number, modified: string}} Version */
 
@@ -34,7 +37,7 @@ async function listVersions(bucket, key) {
 }
 
 /**
- * Copies a version over the current one, so that no version is lost.
+ * Copies a version over the current one. No version is lost, unless versioning is suspended.
  * @param {string} bucket
  * @param {Version} version
  */
@@ -45,14 +48,52 @@ async function restoreVersion(bucket, { key, id }) {
 }
 
 /**
- * Restores the last content of a deleted file.
+ * Reports whether a lifecycle rule may expire a file. So it does if the rules are unknown.
+ * @param {string} bucket
+ * @param {string} key
+ */
+async function mayExpire(bucket, key) {
+  if (!await mayCall("s3:GetLifecycleConfiguration", `arn:aws:s3:::${bucket}`)) return true;
+  try {
+    const root = await getConfiguration(bucket, "", "lifecycle");
+    return [...root?.children || []].some((rule) => childText(rule, "Status") === "Enabled"
+      && rule.querySelector("Expiration > Days, Expiration > Date")
+      && key.startsWith(rule.querySelector("Prefix")?.textContent || ""));
+  } catch (/** @type {any} */ error) {
+    return error.code !== "NoSuchLifecycleConfiguration" && error.status !== 501;
+  }
+}
+
+/**
+ * Removes the delete markers above a file's content, the current one last, if that restores the file permanently.
+ * @param {string} bucket
+ * @param {string} key
+ * @param {Version[]} markers the newest first
+ */
+async function removeMarkers(bucket, key, markers) {
+  if (markers.some(({ id }) => !id || id === "null")) return; // a write can put content into that version at any time
+  if (!await mayCall("s3:DeleteObjectVersion", `arn:aws:s3:::${bucket}/${key}`) || await mayExpire(bucket, key)) return;
+  try {
+    for (const { id } of [...markers].reverse()) {
+      await own(() => s3("DELETE", bucket, key, { parameters: { versionId: id } }));
+    }
+  } catch (/** @type {any} */ error) {
+    if (error.code !== "AccessDenied") throw error; // a condition can depend on the version
+  }
+}
+
+/**
+ * Restores the last content of a deleted file. A copy is the second choice, because it counts toward quotas.
  * @param {string} bucket
  * @param {string} key
  */
 export async function restoreDeleted(bucket, key) {
-  const version = (await listVersions(bucket, key)).find(({ size }) => size !== undefined);
-  if (!version) throw new Error("No earlier version exists.");
-  if (!version.latest) await restoreVersion(bucket, version);
+  const versions = await listVersions(bucket, key), at = versions.findIndex(({ size }) => size !== undefined);
+  if (at < 0) throw new Error("No earlier version exists.");
+  if (versions[at].latest) return;
+  await removeMarkers(bucket, key, versions.slice(0, at));
+  const [current] = await listVersions(bucket, key);
+  if (current?.size === undefined) await restoreVersion(bucket, versions[at]);
 }
 
 /**
@@ -79,8 +120,12 @@ export const versionsSection = (bucket, key, permissions) => section("Earlier ve
   const versions = await listVersions(bucket, key), { access } = await permissions;
   if (versions.every(({ latest, size }) => latest && size !== undefined)) return note("No earlier versions.");
   const restore = async (/** @type {Version} */ version) => {
-    await restoreVersion(bucket, version);
-    tell("The version is restored.");
+    const run = () => restoreVersion(bucket, version), done = "The version is restored.";
+    const isLoss = version.id !== "null" && versions.some(({ id, size }) => id === "null" && size !== undefined);
+    const text = isLoss && await restoreWarning(bucket);
+    if (text) return dialog({ title: "Restore this version?", text, verb: "Restore", danger: true, run, done, again: renew });
+    await run();
+    tell(done);
     renew();
   };
   return table(["Modified", "Size", ""], versions, (/** @type {Version} */ version) => {
