@@ -118,10 +118,10 @@ var savers = []saver{
 		return s.json(s.root, "PATCH", "/v1/settings", `{"guard_rails":[[`+quote(allow("*", "*"))+`,`+quote(d)+`]]}`)
 	}},
 	{"POST /v1/accounts", policy.Identity, false, func(s *savingSite, d string) answer {
-		return s.json(s.root, "POST", "/v1/accounts", `{"name":"new","service_control_policies":[`+quote(d)+`]}`)
+		return s.json(s.root, "POST", "/v1/accounts", `{"name":"new","service_control_policies":[`+quote(allow("*", "*"))+`,`+quote(d)+`]}`)
 	}},
 	{"PATCH /v1/accounts/{account}", policy.Identity, true, func(s *savingSite, d string) answer {
-		return s.json(s.root, "PATCH", "/v1/accounts/"+s.tenant, `{"service_control_policies":[`+quote(d)+`]}`)
+		return s.json(s.root, "PATCH", "/v1/accounts/"+s.tenant, `{"service_control_policies":[`+quote(allow("*", "*"))+`,`+quote(d)+`]}`)
 	}},
 	{"PUT add-canned-policy", policy.Identity, true, func(s *savingSite, d string) answer {
 		return s.admin(s.root, "PUT", "add-canned-policy?name=new", d)

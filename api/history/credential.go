@@ -100,6 +100,9 @@ func (c *credentials) skipReason(r *iam.Changed, t *target) string {
 	case parent.Kind == iam.KindRoot && r.Is.AccessKey != nil && r.Is.AccessKey.Quarantined:
 		return formatSkipReason(what, id, "a quarantined key of a root user can only be replaced.")
 	case len(later) > 0 && exists && now.Quarantined && key != nil && key.Is.AccessKey != nil && key.Is.AccessKey.Quarantined:
+		if len(c.laterQuarantines[id]) == len(later) { // otherwise undoing them would not help
+			c.overlapping = append(c.overlapping, c.laterQuarantines[id]...)
+		}
 		return formatSkipReason(what, id, fmt.Sprintf("it was changed or quarantined again later: see %s. Undo overlapping quarantines in one command.", formatChanges(later)))
 	case len(later) > 0:
 		return formatSkipReason(what, id, fmt.Sprintf("it was changed separately later: see %s.", formatChanges(later)))

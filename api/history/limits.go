@@ -7,6 +7,7 @@ import (
 	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/iam/state/topic"
 )
 
 // limitsOwner reports whether a record holds limits, and returns their owner. Limits are separate records, and a user's are keyed by
@@ -39,6 +40,24 @@ func (s *viewer) limitsOwner(r *iam.Changed, others []iam.Changed) (who iam.Ref,
 		}
 	}
 	return cmp.Or(s.users[name], iam.Ref{Kind: iam.KindUser, Name: strings.ToUpper(id)}), true
+}
+
+// findDeletedUser returns the name of a user of the caller's account that was deleted with its limits, or "".
+func (s *viewer) findDeletedUser(limits string) string {
+	if s.deletedUsers == nil {
+		s.deletedUsers = map[string]string{}
+		for e, err := range s.Node.History.Select(s.Context, ^iam.Index(0), topic.Query{{topic.Limits}, {topic.Account(s.Caller.Account)}}) {
+			if err != nil {
+				break // the user is shown by its ID
+			}
+			for _, r := range e.Changed {
+				if u := r.Was.User; u != nil && r.Is.Delete != nil && u.Account == s.Caller.Account {
+					s.deletedUsers[iam.Fold(u.LimitsName())] = u.Name
+				}
+			}
+		}
+	}
+	return s.deletedUsers[iam.Fold(limits)]
 }
 
 // isOwnLimits reports whether a record holds the limits of the caller's account or of a user or bucket in it. It excludes another

@@ -32,6 +32,8 @@ type viewer struct {
 	own     iam.UniqueID // if account is false: sees only this user's changes to its own service accounts
 
 	users map[string]iam.Ref // of the account, by the names of their limits; nil: not needed yet
+
+	deletedUsers map[string]string // their names, by the names of their limits; nil: not needed yet
 }
 
 // checkHistoryEnabled rejects calls to a node without a history.
@@ -123,7 +125,7 @@ func idOf(e *iam.HistoryEntry) string {
 }
 
 func describe(e *iam.HistoryEntry) v1.PastChange {
-	x := v1.PastChange{ID: idOf(e), Time: e.Time.ISO(), Caller: e.Actor}
+	x := v1.PastChange{ID: idOf(e), Time: e.Time.ISO(), PreciseTime: e.Time.Go().Format(time.RFC3339Nano), Caller: e.Actor}
 	if _, forgets := e.Changed[0].Forgets(); forgets {
 		x.Action = "ForgetHistory"
 	}

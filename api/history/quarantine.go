@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/api/call"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -75,6 +76,16 @@ func (u *undoer) noteQuarantines(r *iam.Changed, t *target) {
 		if !u.mayLeakLater[i.Key] {
 			t.clearedIssuers = append(t.clearedIssuers, i.Key)
 		}
+	}
+}
+
+// noteLaterQuarantine records the request of a later quarantine or undo that has left a key quarantined.
+func (u *undoer) noteLaterQuarantine(e *iam.HistoryEntry, key *iam.AccessKey) {
+	if key == nil || !key.Quarantined {
+		return
+	}
+	if x := describe(e); x.Action == v1.QuarantineKey.Pattern || x.Action == v1.Undo.Pattern {
+		u.laterQuarantines[key.ID] = append(u.laterQuarantines[key.ID], x.Request)
 	}
 }
 

@@ -263,6 +263,9 @@ func (s *viewer) diffFields(r *iam.Changed, others []iam.Changed) (all []v1.Effe
 		}
 	case table == iam.TableLimits:
 		if who, limits := s.limitsOwner(r, others); limits {
+			if who.Kind == iam.KindUser && who.Account == "" {
+				who.Name = cmp.Or(s.findDeletedUser(iam.LimitsOfUser(iam.UniqueID(who.Name))), who.Name)
+			}
 			note(nameOf(who), "limits", limitsOf(was.Limited), limitsOf(is.Limited))
 		}
 	case table == iam.TableBuckets:

@@ -10,7 +10,7 @@ var (
 	CreateAccount = Call[AccountChange, NewAccount]{route("POST /v1/accounts", "doorward:CreateAccount",
 		"create an [account](../accounts.md): `name`, `email`, `id`, `quotas`, `limits`, `service_control_policies`, `posix_range`. The response contains the access key of its root user, which is shown only once")}
 	ListAccounts = Call[None, Accounts]{list("GET /v1/accounts", "doorward:ListAccounts",
-		"list the accounts, starting with the store's first account, with their quota usage (`in_use`); accepts `search`, which also matches the account number, and `show=nearly-full` for accounts that use 80% or more of a quota", ShowAccounts, CountOnly)}
+		"list the accounts, starting with the store's first account, with their quota usage (`in_use`); accepts `search`, which also matches the account number, `show=nearly-full` for accounts that use 80% or more of a quota, and `show=pending-provider` for those with an identity provider that awaits approval", ShowAccounts, CountOnly)}
 	GetAccount = Call[None, WholeAccount]{route("GET /v1/accounts/{account}", "doorward:GetAccount",
 		"show an account, by name or number, with its contents and quota usage (`in_use`); bytes and objects are as last `measured`, and exclude `unmeasured` buckets", AccountName)}
 	UpdateAccount = Call[AccountChange, WholeAccount]{route("PATCH /v1/accounts/{account}", "doorward:UpdateAccount",

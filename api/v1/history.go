@@ -30,6 +30,8 @@ type PastChange struct {
 	Effects []Effect `json:"effects"`
 	More    int      `json:"more,omitempty"` // effects that are not listed
 
+	// PreciseTime is Time with milliseconds, as in the audit record of the call.
+	PreciseTime string `json:"precise_time,omitempty"`
 	// AccountNames has the names of the accounts whose records it changed, by their IDs.
 	AccountNames map[iam.AccountID]string `json:"account_names,omitempty"`
 }
@@ -100,6 +102,8 @@ type Undone struct {
 	InTheWay []string     `json:"in_the_way,omitempty"`
 	// Disabled lists the access key ids, and the user of a SCIM token, that [ChangesToUndo.EnableSecrets] would keep enabled.
 	Disabled []string `json:"disabled,omitempty"`
+	// Overlapping lists the request ids of later quarantines, and of their undos, that must be undone together with the changes.
+	Overlapping []string `json:"overlapping,omitempty"`
 	// RecordedAs lists the ids that the history has for this undo or restore, oldest first. A dry run has none.
 	RecordedAs []string `json:"recorded_as,omitempty"`
 }
