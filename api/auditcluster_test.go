@@ -12,11 +12,9 @@ import (
 func TestEveryChangeOfTheClusterCountsAsAChange(t *testing.T) {
 	t.Parallel()
 	exceptions := map[string]string{
-		v1.CreateJoinToken.Pattern:    "its record has an index",
-		v1.DeleteJoinToken.Pattern:    "its record has an index",
-		v1.Restore.Pattern:            "its record has an index, unless it is a dry run",
-		v1.TransferLeadership.Pattern: "it changes no members or keys",
-		v1.FinishRecovery.Pattern:     "it changes no members or keys",
+		v1.CreateJoinToken.Pattern: "its record has an index",
+		v1.DeleteJoinToken.Pattern: "its record has an index",
+		v1.Restore.Pattern:         "its record has an index, unless it is a dry run",
 	}
 	changes := 0
 	for _, r := range v1Routes {

@@ -67,10 +67,10 @@ func (r *Record) Changes() bool {
 // former audit log, the changes between the two records are lost.
 const RestoredSequence = "changes_until_sequence"
 
-// clusterChanges are the actions that change the cluster's members or keys, or replace its state. Their records have no index.
+// clusterChanges are the actions that change the cluster's members, leader or keys, or replace its state. Their records have no index.
 var clusterChanges = []string{
 	"POST /v1/cluster/members/{id}/promote", "POST /v1/cluster/members/{id}/remove", "POST /v1/cluster/leave", "POST /v1/cluster/keep",
-	"POST /v1/cluster/rotate", "POST /v1/cluster/gossip/rotate",
+	"POST /v1/cluster/transfer", "DELETE /v1/cluster/recovery", "POST /v1/cluster/rotate", "POST /v1/cluster/gossip/rotate",
 	"POST /v1/cluster/authorities/stage", "POST /v1/cluster/authorities/use", "POST /v1/cluster/authorities/drop",
 	"Restore", "Recover", "Takeover", "Rejoin",
 }

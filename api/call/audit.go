@@ -115,8 +115,8 @@ func sizeOf(parameters map[string]string) (size int) {
 }
 
 // commonParameters are the parameters that handlers add to any call, to describe its subject to policy conditions and the audit log.
-var commonParameters = strings.Fields(`Bucket NewPath NewUserName Path PermissionsBoundary PolicyArn PolicyDocument SourceIdentity Status Tags
-	TransitiveTagKeys UserName`)
+var commonParameters = strings.Fields(`Bucket NewPath NewUserName Path PermissionsBoundary PolicyArn PolicyDocument RemovedHost SourceIdentity
+	Status Tags TransitiveTagKeys UserName`)
 
 // parametersUpTo truncates each value to longest bytes. It omits parameters that the call does not declare as audited, because they
 // may hold a secret, for example under a misspelled name.

@@ -1,6 +1,7 @@
 package logsearch
 
 import (
+	"encoding/json"
 	"log/slog"
 	"strconv"
 
@@ -41,7 +42,17 @@ func ReadAudit(c *call.Call) (*v1.AuditLog, error) {
 		return nil, err
 	}
 	c.Follow(auditFilter(c), first)
-	return &v1.AuditLog{Entries: append([]audit.Entry{}, entries...), Next: next, Sequence: sequence, Head: head.String(), Incomplete: c.Node.IsAuditIncomplete()}, nil
+	return &v1.AuditLog{Entries: append([]audit.Entry{}, entries...), Changes: listChanges(entries), Next: next, Sequence: sequence, Head: head.String(), Incomplete: c.Node.IsAuditIncomplete()}, nil
+}
+
+func listChanges(entries []audit.Entry) (sequences []uint64) {
+	for _, e := range entries {
+		var r audit.Record
+		if json.Unmarshal(e.Record, &r) == nil && r.Changes() {
+			sequences = append(sequences, r.Sequence)
+		}
+	}
+	return sequences
 }
 
 // auditHead flushes recent calls to the audit log, and returns the sequence number and hash of the last record.

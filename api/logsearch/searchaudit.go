@@ -54,6 +54,13 @@ func auditFilter(c *call.Call) (text string) {
 	return text
 }
 
+// searchWords make a search for a verb find the changes that the history does not have.
+var searchWords = map[string]string{
+	v1.RemoveMember.Pattern: "removed node", v1.LeaveCluster.Pattern: "removed node", v1.PromoteMember.Pattern: "promoted node",
+	v1.TransferLeadership.Pattern: "transferred leadership", v1.CreateJoinToken.Pattern: "created join token",
+	v1.DeleteJoinToken.Pattern: "deleted join token, removed host",
+}
+
 // isMatch reports whether a record matches the filters. A tenant sees only the records of its account.
 func (s *auditSearch) isMatch(r *audit.Record) bool {
 	by, user, source := s.Form["caller"], s.Form["user"], iam.AccessKeyID(s.Form[v1.DerivedFrom.Name])
@@ -67,7 +74,7 @@ func (s *auditSearch) isMatch(r *audit.Record) bool {
 		user != "" && entity.UserOf(r.Caller) != user && r.User != user && !slices.Contains(slices.Collect(maps.Values(r.Parameters)), user):
 		return false
 	}
-	return s.Form["search"] == "" || s.Matches(string(r.Caller), string(r.AccessKey), r.Source, r.Agent, r.Action, r.Outcome, r.Node, r.Request) ||
+	return s.Form["search"] == "" || s.Matches(string(r.Caller), string(r.AccessKey), r.Source, r.Agent, r.Action, r.Outcome, r.Node, r.Request, searchWords[r.Action]) ||
 		s.Matches(slices.Collect(maps.Values(r.Parameters))...)
 }
 

@@ -56,6 +56,8 @@ type Sidecars struct {
 // AuditLog is a range of a node's audit log.
 type AuditLog struct {
 	Entries []audit.Entry `json:"entries"`
+	// Changes lists the sequence numbers of the entries whose calls have changed something.
+	Changes []uint64 `json:"changes,omitempty"`
 	// Next is the After or Before value for the next page. With Before, it is zero if there are no older records.
 	Next uint64 `json:"next,omitempty"`
 	// Sequence and Head identify the newest record.
