@@ -15,6 +15,8 @@ func TestTheLogHasEachChangeOnce(t *testing.T) {
 		"the steps of an import are one entry":     {"a@1 a@1", "a@1 a@1 | a@1", "a/a"},
 		"pages end at different entries":           {"c@3 | | b@2 a@1", "c@3 b@2 | a@1", "c/c b/b a/a"},
 		"the order of commits is not that of time": {"a@1 x@3 b@2", "a@1 b@2", "a/a b/b x/"},
+		"a change is on a later page":              {"c@1.3 b@1.2 a@1.1", "c@1 | b@1 | a@1", "c/c b/b a/a"},
+		"a call is on a later page":                {"c@1 | b@1 | a@1", "c@1 b@1 a@1", "c/c b/b a/a"},
 		"older calls outlast the history":          {"b@2 a@1", "b@2", "b/b a/"},
 		"a caller can read only the history":       {"", "b@2 a@1", "/b /a"},
 	} {
@@ -30,4 +32,15 @@ func TestTheLogHasEachChangeOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTheLogReadsNoPageThatItDoesNotNeed(t *testing.T) {
+	t.Parallel()
+	inNode(t, "merge.js", `
+		const record = (request, second) => ({ request, outcome: "ok", time: new Date(second * 1000).toISOString() });
+		function* changes() {
+			yield [record("b", 50)];
+			throw new Error("the second page was read");
+		}
+		await mergeLogs([[record("c", 60)]].values(), changes()).next();`)
 }

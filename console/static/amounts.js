@@ -7,8 +7,9 @@ export const many = (n, noun) => `${number(n)} ${n === 1 ? noun : noun.replace(/
 
 // size is a number of bytes.
 export function size(bytes) {
-  const power = Math.min(Math.floor(Math.log10(Math.max(bytes, 1)) / 3), 5);
-  return power ? `${(bytes / 1000 ** power).toPrecision(3)} ${["", "kB", "MB", "GB", "TB", "PB"][power]}` : many(bytes, "byte");
+  const rounded = Number(Math.max(bytes, 1).toPrecision(3)); // first, because 999,700 bytes are 1.00 MB
+  const power = Math.floor(Math.log10(rounded) / 3);
+  return power ? `${(rounded / 1000 ** power).toPrecision(3)} ${["", "kB", "MB", "GB", "TB", "PB", "EB"][power]}` : many(bytes, "byte");
 }
 
 // span is a number of seconds, as in "7 days" or "1 hour 30 minutes".

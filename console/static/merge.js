@@ -6,6 +6,9 @@
 
 /** @typedef {import("./phrase.js").Entry} Entry */
 
+// Both sources are in the order of commits, which for concurrent calls differs from the order of their times.
+const maxDisorder = 2000; // milliseconds
+
 /** A reader of pages of records, which holds the unread records of the current page. */
 class Cursor {
   /** @param {AsyncIterator<any[]> | Iterator<any[]>} pages */
@@ -24,9 +27,19 @@ class Cursor {
     return this.unread[0];
   }
 
-  /** @param {string} request */
-  findUnread(request) {
-    return request ? this.unread.find((record) => record.request === request) : undefined;
+  /**
+   * Returns the unread record of the same request as a record of the other source. It may be on a later page.
+   * @param {{request?: string, time: string}} other
+   */
+  async findUnread({ request, time }) {
+    while (request) {
+      const found = this.unread.find((record) => record.request === request);
+      if (found || Date.parse(this.unread.at(-1)?.time) < Date.parse(time) - maxDisorder) return found;
+      const { done, value } = await this.pages.next();
+      if (done) break;
+      this.unread.push(...value);
+    }
+    return undefined;
   }
 }
 
@@ -66,12 +79,12 @@ export async function* mergeLogs(callPages, changePages) {
   for (;;) {
     const [call, change] = await Promise.all([calls.peek(), changes.peek()]);
     if (change && !(Date.parse(call?.time) > Date.parse(change.time))) {
-      const cause = callOf.get(change.request) || calls.findUnread(change.request);
+      const cause = callOf.get(change.request) || await calls.findUnread(change);
       if (change.request) callOf.set(change.request, cause);
       yield { call: cause, change: await takeRequest(changes) };
     } else if (call) {
       calls.unread.shift();
-      const hasChange = call.outcome === "ok" && (callOf.has(call.request) || changes.findUnread(call.request));
+      const hasChange = call.outcome === "ok" && (callOf.has(call.request) || await changes.findUnread(call));
       if (hasChange) callOf.set(call.request, call);
       else yield { call };
     } else {

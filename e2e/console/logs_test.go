@@ -162,3 +162,28 @@ func TestEachCallerSeesItsOwnPartOfTheLogs(t *testing.T) {
 		b.wantLog("#/changes?show=unchanged&search=intruders", nil, denied)
 	})
 }
+
+func TestChangesInQuickSuccessionAreListedOnceAndInOrder(t *testing.T) {
+	tier.Long(t, tier.Console)
+	s := start(t)
+	b := open(t, s.Endpoint)
+	b.signIn(s.AccessKeyID, s.SecretAccessKey)
+	b.see("Needs attention")
+	const count = 130
+	b.run(`const { query } = await import("/console/api.js");
+		for (let i = 0; i < %s; i++) {
+			await query("CreateGroup", { GroupName: "crew" + i });
+			await query("GetGroup", { GroupName: "crew" + i });
+		}`, count)
+	var created, all []string
+	for i := count - 1; i >= 0; i-- {
+		created = append(created, fmt.Sprint("created group crew", i))
+		all = append(all, fmt.Sprint("read group crew", i), created[len(created)-1])
+	}
+	for address, want := range map[string][]string{"#/changes": created, "#/changes?search=crew": created, "#/changes?show=all": all} {
+		got := slices.DeleteFunc(b.readLog(address), func(entry string) bool { return !strings.Contains(entry, "crew") })
+		if !slices.Equal(got, want) {
+			t.Errorf("%s has %d entries, want %d: %q", address, len(got), len(want), got)
+		}
+	}
+}

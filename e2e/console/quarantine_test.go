@@ -99,6 +99,42 @@ func TestQuarantine(t *testing.T) {
 	wantAtGateway(t, false, program)
 }
 
+func TestASecondQuarantineIsOfferedAndUndone(t *testing.T) {
+	tier.Long(t, tier.Console)
+	s := startBuiltIn(t)
+	s.doorward(t, "user", "create", "bob", "--policy", "readwrite")
+	leaked := s.as(t, s.doorward(t, "user", "create", "ci", "--generate", "--policy", "administrator", "--policy", "readwrite", "-o", "json"))
+	bob := s.as(t, leaked.doorward(t, "access-key", "create", "bob", "-o", "json"))
+	b := open(t, s.Endpoint+"/console/#/users/ci/keys")
+	b.signIn(s.AccessKeyID, s.SecretAccessKey)
+	b.press("Quarantine")
+	b.press("Quarantine")
+	b.see("Some credentials still work")
+	b.photographAll("quarantine-partial")
+	wantAtGateway(t, true, bob)
+	b.press("End them too")
+	b.see("The key is quarantined")
+	b.press("Close")
+	wantAtGateway(t, false, leaked, bob)
+
+	const undo = `await quiet(); const rows = [...document.querySelectorAll(".log tbody tr")].filter((row) => /^quarantined/.test(row.cells[2].innerText));
+		click(rows.at(%s).querySelector("td:last-child button")); await see("Undo this change?")`
+	b.visit("#/changes")
+	b.run(undo, 0)
+	b.press("Undo")
+	b.see("undid a change")
+	b.run(undo, -1)
+	b.see("all of them will be undone")
+	b.photographAll("quarantines-undo")
+	b.press("Undo")
+	b.see("Change undone.")
+	wait.For(t, func() error {
+		_, err := leaked.try("whoami")
+		return err
+	})
+	bob.doorward(t, "whoami")
+}
+
 // waitForLog writes an object until the access log, which a gateway starts by itself, has the event.
 func waitForLog(t *testing.T, s, by store, flags ...string) {
 	t.Helper()

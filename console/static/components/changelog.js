@@ -33,6 +33,16 @@ export function caller(arn = "") {
   return names.at(-1) || "Anonymous";
 }
 
+/**
+ * Names a caller with its account, unless that is the current one. Each account has a root user, for example.
+ * @param {string} [arn]
+ * @param {(id: string) => string} [nameAccount]
+ */
+export function callerWithAccount(arn = "", nameAccount = String) {
+  const account = arn.split(":")[4];
+  return caller(arn) + (account && account !== who.account ? ` of ${nameAccount(account)}` : "");
+}
+
 /** @param {Entry} entry */
 export const recordOf = ({ call, change }) => change || call;
 
@@ -54,12 +64,19 @@ const isSignOut = ({ action, parameters, access_key: key }) =>
   action === "DELETE /v1/caller/session" || action === "DELETE /v1/sessions/{key}" && parameters?.AccessKeyId === key;
 
 /**
- * Signing in and out does not count as a change. The account's audit log has the field changed. The cluster's audit
- * log has an index, also for a new session.
+ * Signing in and out does not count as a change. A node of an earlier release reports only the index of a call, also
+ * for a new session.
  * @param {any} call
  */
 const hasChanged = (call) => !isSignOut(call)
   && (call.changed || call.index > 0 && !/^(AssumeRole|GetSessionToken$|GetFederationToken$)/.test(call.action));
+
+/**
+ * Returns the calls of a page of the cluster's audit log, with the field changed as in the account's audit log.
+ * @param {{entries: any[], changes?: number[]}} page
+ */
+const listCalls = ({ entries, changes = [] }) =>
+  entries.map(({ record }) => ({ ...record, changed: changes.includes(record.sequence) }));
 
 /** @param {Query} query */
 const callFilters = ({ show = "", search, user, accessKey }) => ({
@@ -100,6 +117,7 @@ export class ChangeSearch {
     this.by = account ? { ...who.session, account } : undefined;
     this.readsCalls = !query.about && mayRead.some(may);
     this.historyStart = ""; // set on the last page of the history, if older changes have expired
+    this.gaps = new Set(); // sentences about entries that may be missing
     this.sequence = 0; // of the newest call that was read
     this.nearby = { changes: [], from: Infinity, to: 0 }; // the page of the history that addChange read last
   }
@@ -117,9 +135,9 @@ export class ChangeSearch {
   /** Returns the entries of the calls since the last read, oldest first. It needs doorward:ReadAudit. */
   async readNewer() {
     const parameters = { ...callFilters(this.query), after: this.sequence, limit: 1000 };
-    const { entries, next = 0 } = await v1("GET", ["audit"], { parameters });
-    this.sequence = Math.max(this.sequence, next);
-    const wanted = entries.map(({ record }) => ({ call: record })).filter((entry) => isWanted(entry, this.query));
+    const page = await v1("GET", ["audit"], { parameters });
+    this.sequence = Math.max(this.sequence, page.next || 0);
+    const wanted = listCalls(page).map((call) => ({ call })).filter((entry) => isWanted(entry, this.query));
     return this.addChanges(wanted);
   }
 
@@ -146,9 +164,10 @@ export class ChangeSearch {
       return { records, next: marker };
     }
     const parameters = { ...filters, before: position, limit };
-    const { entries, next, sequence } = await v1("GET", ["audit"], { parameters });
-    if (!position) this.sequence = sequence;
-    return { records: entries.map(({ record }) => record).reverse(), next };
+    const page = await v1("GET", ["audit"], { parameters });
+    if (!position) this.sequence = page.sequence;
+    if (page.incomplete) this.gaps.add("The audit log of this node lacks the newest calls. Use another node.");
+    return { records: listCalls(page).reverse(), next: page.next };
   }
 
   /** Yields pages of the history. */
@@ -166,10 +185,14 @@ export class ChangeSearch {
   /** @param {object} filters */
   async fetchChanges(filters) {
     try {
-      return await v1("GET", ["history"], { by: this.by, parameters: { MaxItems: pageSize, brief: true, ...filters } });
+      const parameters = { MaxItems: pageSize, brief: true, ...filters };
+      const page = await v1("GET", ["history"], { by: this.by, parameters });
+      if (page.told) this.gaps.add(page.told);
+      return { ...page, changes: page.changes.map((one) => ({ ...one, time: one.precise_time || one.time })) };
     } catch (error) {
-      if (this.readsCalls && isUnreadable(error)) return { changes: [] };
-      throw error;
+      if (!this.readsCalls || !isUnreadable(error)) throw error;
+      this.gaps.add(`The history could not be read, so only calls are listed, without Undo. ${error.message}`);
+      return { changes: [] };
     }
   }
 

@@ -41,7 +41,8 @@ const describeState = ({ state, used, expires }) => ({
  * @param {Token} token
  */
 function offerRemoval({ id, kind, name, used }) {
-  const remove = () => v1("DELETE", ["cluster", "tokens", id]);
+  // The store rejects the deletion of an unused token if a host has joined since the row was shown.
+  const remove = () => v1("DELETE", ["cluster", "tokens", id], { parameters: used ? {} : { unused: true } });
   if (!used) return risky("Delete", "this join token", "No host can join with it any more.", remove, renew);
   const effect = "This host will stop serving S3 requests when its cached identities expire, "
     + "by default after 15 minutes. Until then, it receives no revocations. To return, it needs a new join token.";

@@ -56,14 +56,17 @@ export async function replaceRootKey(account, again) {
  * @param {string} id
  * @param {Record<string, any>} result
  * @param {() => void} again
+ * @param {() => Promise<any>} endOthers repeats the quarantine with the credentials that need confirmation
  */
-function conclude(id, result, again) {
+async function conclude(id, result, again, endOthers) {
   const ended = result.credentials.filter((/** @type {any} */ one) => one.outcome === "ended");
   const rootKey = ended.find((/** @type {any} */ one) => one.kind === "access key" && !one.user);
   const texts = textsFor(id, result.sign_ins);
-  return dialog({
+  const isPartial = result.unconfirmed > 0;
+  const second = await dialog({
     title: result.unconfirmed + result.left > 0 ? "Some credentials still work" : texts.done,
     text: [
+      isPartial && "The credentials that need confirmation still work, because others may depend on them.",
       `${texts.next} A quarantine does not reverse changes: undo them under Logs, Changes.`,
       ended.some((/** @type {any} */ one) => one.kind === "SCIM token") &&
         "Offboarding has stopped. Give the identity provider a new SCIM token.",
@@ -74,7 +77,9 @@ function conclude(id, result, again) {
     ].filter(Boolean),
     verb: "Close",
     run: () => {},
+    ...(isPartial && { verb: "End them too", not: "Close", danger: true, again, run: endOthers }),
   });
+  return isPartial && second ? conclude(id, second, again, endOthers) : second;
 }
 
 /**
@@ -101,6 +106,7 @@ export async function quarantine(id, again, selection = {}) {
     if (day !== target.value) return; // a later preview replaces this one
     listed.replaceChildren(limited instanceof Error ? rejection(limited) : keyReview(limited, true));
   };
+  let since = "";
   const result = await dialog({
     title,
     text: `${texts.purpose} You can undo this under Logs, Changes, but sessions and join tokens stay revoked.`,
@@ -118,9 +124,12 @@ export async function quarantine(id, again, selection = {}) {
     verb: "Quarantine",
     danger: true,
     again,
-    run: ({ since: day, others = [] }) => send(day, { other_users: others.length > 0 }),
+    run: ({ since: day, others = [] }) => {
+      since = day;
+      return send(day, { other_users: others.length > 0 });
+    },
   });
-  return result && conclude(id, result, again);
+  return result && conclude(id, result, again, () => send(since, { other_users: true }));
 }
 
 /**

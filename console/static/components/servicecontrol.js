@@ -61,7 +61,8 @@ export const serviceControl = (whom, load, save, single) => section("Service con
   ];
   const create = () => dialog({
     title: "Create a service control policy", verb: "Create", again, done: "Created. It applies now.",
-    text: `It limits ${whom}. A request is denied unless a policy at each level allows it.`,
+    text: `It limits ${whom}. A request is denied unless a policy${single ? "" : " at each level"} allows it, `
+      + "so keep the Allow statement, and add Deny statements.",
     fields: [
       ...(single || !levels.length
         ? []

@@ -40,7 +40,8 @@ export const suspensionNotice = (name, suspension) => element("p", { class: "war
 async function affected(change) {
   if (!might("doorward:ListServiceAccounts")) return [];
   const preview = v1("POST", ["suspensions", "preview"], { body: change });
-  const { count, service_accounts: all } = await preview.catch(() => ({ count: 0 }));
+  const { count, service_accounts: all } = await preview
+    .catch((error) => (error.code === "AccessDenied" ? { count: 0 } : Promise.reject(error)));
   if (!count) return [];
   const listed = all.slice(0, maxListed);
   return ["These service accounts of SSO users will be suspended:",

@@ -23,7 +23,7 @@ export const accounts = () => [
   finder({
     titles: ["Account", "Storage", "Resources", "Created"], headers: ["Account", "Storage", "Has", "Created"], records: (asked) => list(["accounts"], "accounts", asked), stored: true, name: (a) => a.name || a.id, file: "accounts",
     cells: (a) => [named(face("", "tenant"), link(nameOf(a), "accounts", a.id), a.status !== "Active" && state(a.status)), ...use(a), since(a.created)], empty: "None.",
-    kinds: { all: ["All"], "nearly-full": ["Near a quota"] },
+    kinds: { all: ["All"], "nearly-full": ["Near a quota"], "pending-provider": ["Provider awaits approval"] },
   }),
 ];
 

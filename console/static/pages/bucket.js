@@ -68,7 +68,7 @@ function ordinary(name, tab, key, mayHere) {
     const access = openTo(known) || mayHere("doorward:GetBucket") && "Private";
     about.replaceChildren(...(state === "missing" ? [] : [held, access]).filter(Boolean).flatMap((part, i) => (i ? [" · ", part] : [part])));
     warn(state === "missing" ? `There is no bucket ${name}.` : known.frozen && frozen);
-  }).catch(() => {}); // the tabs report errors
+  }).catch((error) => error.code === "AccessDenied" || warn(`The state of the bucket could not be read. ${error.message}`));
   notice.again();
   if (who.s3_url && !who.session.account) mayCall("s3:DeleteBucket", "arn:aws:s3:::" + name).then((can) => can && tools.append(menu("More", button("Delete the bucket", () => deleteBucket(name), "danger"))), () => {});
   const settings = who.s3_url && !who.session.account && readableSettings(name);

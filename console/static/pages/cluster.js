@@ -18,6 +18,9 @@ const whole = (text) => element("span", { class: "whole" }, text);
 const withAddresses = (text, members) =>
   members.reduce((named, { id, address }) => (address ? named?.replace(new RegExp(`\\b${id.slice(0, 8)}[\\w-]*`, "g"), address) : named), text);
 
+// listMembers is for withAddresses. After a failure, the text keeps the IDs.
+const listMembers = () => v1("GET", ["cluster"]).then(({ members }) => members, () => []);
+
 // addressed has a node's address and the beginning of its id, which commands accept.
 const addressed = (m) => [whole(m.address || m.id), element("p", { class: "note", title: m.id }, m.id.slice(0, 8))];
 
@@ -28,7 +31,7 @@ function showVersion(version = "") {
 }
 
 const status = () => section("Status", async () => {
-  const [checks, { members }] = await Promise.all([readHealth(), v1("GET", ["cluster"]).catch(() => ({ members: [] }))]);
+  const [checks, members] = await Promise.all([readHealth(), listMembers()]);
   const named = checks.map((c) => ({ ...c, name: withAddresses(c.name, members), summary: withAddresses(c.summary, members) }));
   return table(["Component", "State", "Details"], named, (c) => [labelOf(c), stateBadge(c.state), describeCheck(c)]);
 });
@@ -63,8 +66,8 @@ function lastContact({ connected, staleness_seconds: seconds }) {
 
 const hosts = () => section("Gateways", async () => {
   const { sidecars, silent_nodes } = await v1("GET", ["sidecars"]);
-  const missing = silent_nodes && element("p", { class: "problem" }, "These nodes did not respond: " + silent_nodes.join(", "));
-  if (!sidecars.length) return [missing, note("No gateway is connected. A gateway authorizes the requests to its S3 server.")];
+  const missing = silent_nodes && element("p", { class: "problem" }, "These nodes did not respond: " + withAddresses(silent_nodes.join(", "), await listMembers()));
+  if (!sidecars.length) return missing || note("No gateway is connected. A gateway authorizes the requests to its S3 server.");
   return [missing, table(["Host", "State", "Lag", "Last contact", "Decisions/s", "Version"], sidecars, (s) => [
     [s.name, s.connected && !s.has_gateway && [" ", badge("Sidecar")]],
     s.connected ? badge("Connected", "good") : badge("Disconnected", "bad"), whole(number(s.lag)), whole(lastContact(s)),

@@ -58,6 +58,7 @@ const checks = [
     keys("old", [`is older than ${oldest} days`, `are older than ${oldest} days`]), keys("unused", [`was not used for ${oldest} days`, `were not used for ${oldest} days`]), keys("expiring", ["expires within 14 days", "expire within 14 days"]),
   ])],
   ["doorward:ListAccounts", async () => [await among("accounts", "accounts", "nearly-full", ["account", "is near a quota", "are near a quota"])]],
+  ["doorward:ListAccounts", async () => [await among("accounts", "accounts", "pending-provider", ["account", "has an identity provider that awaits your approval", "have identity providers that await your approval"])]],
   ["iam:GetAccountSummary", async () => warnings(await v1("GET", ["account"])).map((text) => ["warn", text, "account"])],
   ["iam:ListPolicies", async () => [await among("policies", "policies", "idle", ["policy", "is not attached, or matches no request", "are not attached, or match no request"])]],
   ["doorward:ListBuckets", () => named("public", ({ name }) => ["info", [link(name, "buckets", name), " is public: anyone can access it without signing in"], toBucket(name, "access"), "View access"], [["is public", "are public"], "info"])],

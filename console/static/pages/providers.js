@@ -17,7 +17,7 @@ import { finishTest, signInTest } from "../components/signintest.js";
 import { confirmSuspensions } from "../components/suspension.js";
 
 const remove = (provider) => confirmSuspensions({ provider }).then(() => query("DeleteOpenIDConnectProvider", { OpenIDConnectProviderArn: provider }));
-const loss = "Its tokens can no longer assume roles.";
+const loss = "Its tokens can no longer assume roles. Users who are signed in keep working until their sessions expire. To end those now, revoke the sessions of their roles.";
 const health = ({ pending, problem }) => (pending ? badge("Awaiting operator approval", "warn") : problem ? badge("Not reachable", "bad") : badge("Reachable", "good"));
 
 async function* records() {

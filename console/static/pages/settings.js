@@ -72,7 +72,7 @@ const group = (about, settings) => section(about, async (_, again) => {
     fields: names.map((name) => field(name, current[name], settings[name])), verb: "Save",
     run: async (given) => {
       const changed = names.filter((name) => String(given[name] || 0) !== String(current[name] || 0)), of = (now) => changed.map((name) => now[name]);
-      const body = Object.fromEntries(changed.map((name) => [name, JSON.parse(given[name] || "0")]));
+      const body = Object.fromEntries(changed.map((name) => [name, settings[name][1] ? Number(given[name] || 0) : given[name] === "true"]));
       const saved = changed.length > 0 && await save(body, () => asSeen(of(current), () => v1("GET", ["settings"]), of));
       tell(["Saved. It applies to all nodes and gateways.", saved.told && withLabels(saved.told)].filter(Boolean).join(" "));
       again();

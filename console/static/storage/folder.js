@@ -84,7 +84,7 @@ export function folderView(bucket, prefix) {
     tools.append(...toolbar(folder));
     view.append(missingPermissions(bucket, prefix, access) || "");
     load(folder);
-  }, (error) => footer.replaceChildren(problem(error))).then(() => footer.removeAttribute("aria-busy"));
+  }).catch((error) => footer.replaceChildren(problem(error))).then(() => footer.removeAttribute("aria-busy"));
   return [panel, view];
 }
 
