@@ -116,7 +116,7 @@ var places = []place{
 // exception is a pattern of deviations, which have the form "EFFECT, PLACE, CREDENTIAL: WHAT". It must occur for each of its kinds.
 type exception struct {
 	kinds, pattern string
-	reference      string // the words in docs/concepts/authorization.md
+	reference      string // the words in docs/concepts/authorization.md or docs/reference/review-tools.md
 }
 
 var exceptions = []exception{
@@ -224,12 +224,16 @@ func TestEveryStatementReachesEveryCaller(t *testing.T) {
 }
 
 func TestTheReferenceListsEveryException(t *testing.T) {
-	page, err := os.ReadFile("../../docs/concepts/authorization.md")
-	if err != nil {
-		t.Fatal(err)
+	var pages string
+	for _, name := range []string{"../../docs/concepts/authorization.md", "../../docs/reference/review-tools.md"} {
+		page, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		pages += string(page)
 	}
 	for _, e := range exceptions {
-		if e.reference == "" || !strings.Contains(string(page), e.reference) {
+		if e.reference == "" || !strings.Contains(pages, e.reference) {
 			t.Errorf("the reference lacks %q", e.reference)
 		}
 	}
