@@ -77,7 +77,9 @@ var rows = []row{
 	{"local", "logout", "DELETE /v1/caller/session", "S SR SX", func(p *person) { p.v1(p.has["S"], "DELETE /v1/caller/session", "") }},
 	{"SSO LDAP", "logout", "DELETE /v1/caller/session", "src R X RR", func(p *person) { p.v1(p.has["src"], "DELETE /v1/caller/session", "") }},
 	{"local SSO LDAP", "the account is disabled", "PATCH /v1/accounts/{account}", everything, func(p *person) { p.v1(p.root, "PATCH /v1/accounts/"+string(p.id), `{"status":"Inactive"}`) }},
-	{"local SSO LDAP", "the account is deleted", "DELETE /v1/accounts/{account}", everything, func(p *person) { p.v1(p.root, "DELETE /v1/accounts/"+string(p.id)+"?cascade=true&take_buckets=true", "") }},
+	{"local SSO LDAP", "the account is deleted", "DELETE /v1/accounts/{account}", everything, func(p *person) {
+		p.v1(p.root, "DELETE /v1/accounts/"+string(p.id)+"?cascade=true&take_buckets=true", "")
+	}},
 	{"local LDAP", "the role is deleted", "DELETE /v1/roles/{name}", "R SR RR AR KR", func(p *person) { p.v1(p.admin, "DELETE /v1/roles/work?cascade=true", "") }},
 	{"SSO", "the role is deleted", "DeleteRole", "src " + ssoKeys, func(p *person) {
 		p.query(p.admin, "DeleteRolePolicy", "RoleName", "staff", "PolicyName", "p")
