@@ -78,6 +78,8 @@ type Decision struct {
 	// foreign says that what was denied belongs to another account than the caller's. As in
 	// AWS, the client is not told why: the reason could tell whose it is.
 	foreign bool
+	// onFolder is set if Resource stands for every object of a folder, so that no evaluation of one resource explains the denial.
+	onFolder bool
 	// narrowed says that the caller is a service account with a policy of its own, which then is the identity layer.
 	narrowed bool
 

@@ -29,6 +29,7 @@ func (i *inquiry) weighFolders() {
 			continue
 		}
 		d.conclude(&answer, f.Action, arnOf(f)+"*")
+		d.onFolder = true
 		switch answer.Effect {
 		case authz.Need:
 			d.refuse(iam.Errorf(iam.AccessDenied, "You need %s on every object of %q, but a policy makes it depend on %s.", d.Action, d.Resource, strings.Join(d.Missing, ", ")))

@@ -107,6 +107,25 @@ func TestAFolderIsDeniedUnlessAllOfItWasEvaluated(t *testing.T) {
 	w.want(w.askToExpire(alice, "bucket", "tmp/"), iam.AccessDenied)
 }
 
+func TestTheDenialOfAFolderIsNotExplainedAsThatOfAnObject(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	const other = "111111111111"
+	w.key(w.user("alice", everything).Ref(), "AKIAALICE")
+	w.key(w.user("bob", document(`{"Effect":"Allow","Action":"s3:PutLifecycleConfiguration","Resource":"*"}`)).Ref(), "AKIABOB")
+	w.store.Write(iam.Change{Bucket: &iam.Bucket{Name: "bucket", Account: other, Policy: document(
+		`{"Effect":"Allow","Principal":"*","Action":"s3:*","Resource":"*"}`, strings.Replace(noSecret, "{", `{"Principal":"*",`, 1))}})
+	w.store.Write(iam.Change{Bucket: &iam.Bucket{Name: "own", Account: iam.FirstAccount}})
+	w.caughtUp(w.auth)
+	for key, bucket := range map[string]string{"AKIAALICE": "bucket", "AKIABOB": "own"} {
+		w.want(w.askToExpire(cred(key), bucket, ""), iam.AccessDenied)
+		r := w.auth.Refusals(1)[0]
+		if r.NoAllow || !r.External || r.Policy+r.Statement != "" || bucket == "own" && !strings.Contains(r.Reason, "every object") {
+			t.Errorf("the denial of %s is %+v", key, r)
+		}
+	}
+}
+
 func TestAFolderIsInTheAccessSummary(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

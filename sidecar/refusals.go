@@ -231,6 +231,9 @@ func newDenial(d *Decision, q *Request, remote netip.Addr, now iam.Time) iam.Ref
 		r.Code, r.Reason, r.External = d.Code(), cloneTruncated(d.Message()), d.Action != ""
 	case d.foreign: // the caller's account reads the record: hide the other account's policy
 		r.Reason, r.Policy, r.Statement = string(iam.AccessDenied), "", ""
+		r.External = d.onFolder
+	case d.onFolder:
+		r.Reason, r.External = r.Reason+"; the request needs this permission on every object of the folder", true
 	default:
 		r.NoAllow = !d.Reason.Explicit && !d.ownPolicy() && (d.Reason.Layer == authz.IdentityLayer || d.Reason.Layer == authz.ParentLayer)
 	}
