@@ -201,6 +201,7 @@ func TestPagesMatchTheStore(t *testing.T) {
 		b.see("1 bucket (spectra)")
 		b.photograph("account-delete")
 		b.fill("To confirm, type physics", "physics")
+		b.check("Transfer the buckets to my account")
 		b.press("Delete")
 		b.see("chemistry")
 		b.press("Buckets")

@@ -41,7 +41,7 @@ func TestUsageNamesOtherAndDeletedAccounts(t *testing.T) {
 	b.photographAll("usage-by-user")
 	b.press("Sign out")
 
-	s.doorward(t, "account", "delete", "physics", "--cascade", "--yes")
+	s.doorward(t, "account", "delete", "physics", "--cascade", "--take-buckets", "--yes")
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)
 	b.see("Needs attention")
 	b.visit("#/usage")

@@ -86,7 +86,8 @@ export function selectionActions(bucket, access, reload) {
 export const deletedActions = (bucket, access, mayPurge) => [
   ...(can(access, "write") || mayPurge ? [{
     verb: "Restore",
-    describe: async () => `Each file is restored with the content that it had before it was deleted. ${await restoreWarning(bucket)}`,
+    describe: async () =>
+      `Each file is restored with the content that it had before it was deleted. ${await restoreWarning(bucket)}`,
     run: (/** @type {Entry} */ { key }) => restoreDeleted(bucket, key),
   }] : []),
   ...(mayPurge ? [{

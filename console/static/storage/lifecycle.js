@@ -66,7 +66,7 @@ function describeRule(rule) {
 async function readLifecycle(bucket) {
   try {
     const response = await s3("GET", bucket, "", { parameters: { lifecycle: flag } });
-    const minimum = response.getResponseHeader(transitionHeader);
+    const minimum = response.headers.get(transitionHeader);
     const rules = [...parse(response.responseText).querySelectorAll("Rule")];
     return { rules, headers: minimum ? { [transitionHeader]: minimum } : {} };
   } catch (/** @type {any} */ error) {

@@ -1,5 +1,6 @@
 // Starts uploads into a folder, from a file chooser or by drag and drop.
 
+import { who } from "../api.js";
 import { dialog } from "../form.js";
 import { mayList, objectsIn } from "../s3.js";
 import { dropped, panel, upload } from "../uploads.js";
@@ -84,7 +85,7 @@ export function enableUploads(view, bucket, prefix, reload) {
   /** @type {(event: any) => void} */
   function refresh({ detail: files }) {
     if (!view.isConnected) panel.removeEventListener("uploaded", refresh);
-    else if (files.some(isHere)) reload();
+    else if (who && files.some(isHere)) reload(); // a sign-out also ends the uploads
   }
   panel.addEventListener("uploaded", refresh);
   const report = (/** @type {Error} */ error) => tell(error.message);

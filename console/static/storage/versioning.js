@@ -25,7 +25,7 @@ async function versioningState(bucket) {
   return getVersioning(bucket).catch(() => "Unknown");
 }
 
-/** While versioning is suspended, each write or deletion replaces the version null, even if that is not the current one. */
+/** While versioning is suspended, each write or deletion replaces the version null, even a noncurrent one. */
 const suspendedLoss = "content that was written without versioning is lost, even in an earlier version.";
 
 /**

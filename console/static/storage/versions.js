@@ -123,7 +123,9 @@ export const versionsSection = (bucket, key, permissions) => section("Earlier ve
     const run = () => restoreVersion(bucket, version), done = "The version is restored.";
     const isLoss = version.id !== "null" && versions.some(({ id, size }) => id === "null" && size !== undefined);
     const text = isLoss && await restoreWarning(bucket);
-    if (text) return dialog({ title: "Restore this version?", text, verb: "Restore", danger: true, run, done, again: renew });
+    if (text) {
+      return dialog({ title: "Restore this version?", text, verb: "Restore", danger: true, run, done, again: renew });
+    }
     await run();
     tell(done);
     renew();
