@@ -4,6 +4,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
@@ -52,7 +53,8 @@ func TestUndelete(t *testing.T) {
 	ann := admin.addUser(t, "ann", "--bucket records --access read,write,delete,versions")
 	ann.fail(t, command, "1 object cannot be restored", "s3:DeleteObjectVersion")
 	admin.fail(t, "bucket undelete s3://records/2026/", "--since is required")
-	admin.run(t, "bucket undelete s3://records/2026/ --since 2099-01-01 --output json", `"deleted_earlier": 1`)
+	admin.fail(t, "bucket undelete s3://records/2026/ --since 2099-01-01", "is in the future")
+	admin.run(t, "bucket undelete s3://records/2026/ --output json --since "+time.Now().Format(time.RFC3339Nano), `"deleted_earlier": 1`)
 	admin.run(t, command+" --dry-run", `"restored": 1`)
 	want(odd, "deleted")
 	if out := admin.run(t, command, `"restored": 1`); strings.Contains(out, "Warning") {
@@ -60,7 +62,7 @@ func TestUndelete(t *testing.T) {
 	}
 	want(odd, "second")
 	want("2025/other", "deleted")
-	admin.run(t, command, `"restored": 0`)
+	admin.run(t, command, `"restored": 0`, "no object with this prefix has a delete marker")
 
 	setVersioning(types.BucketVersioningStatusSuspended)
 	must(client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: bucket, Key: new(odd)}))
@@ -69,7 +71,7 @@ func TestUndelete(t *testing.T) {
 	t.Run("old versions fill the quota", func(t *testing.T) {
 		tier.Long(t, tier.Clients) // it waits for a measurement
 		wait.Until(t, "status lists the bucket", func() bool {
-			return strings.Contains(admin.run(t, "status --output table"), "near its quota: 16 bytes (94 %)")
+			return strings.Contains(admin.run(t, "status --output table"), "near or over its quota: 16 bytes (94 %)")
 		})
 		admin.run(t, "status --output json", `"nearly_full_buckets"`)
 		admin.run(t, "bucket show records --output table", "includes any old versions", "list-object-versions")

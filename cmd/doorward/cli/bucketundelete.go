@@ -65,7 +65,11 @@ func parseRequiredSince(text string) (time.Time, error) {
 	if err != nil {
 		return time.Time{}, err
 	}
-	return time.Parse(time.RFC3339, text)
+	since, err := time.Parse(time.RFC3339, text)
+	if err == nil && since.After(time.Now()) {
+		err = fmt.Errorf("--since %s is in the future", text)
+	}
+	return since, err
 }
 
 // maxNamedFailures is the number of keys whose errors are shown.
@@ -115,6 +119,9 @@ func (a *app) undelete(ctx context.Context, job *undelete.Job) (err error) {
 	}
 	if _, isRejected := client.AsRejection(err); isRejected && report.Result == (undelete.Result{}) {
 		return err
+	}
+	if err == nil && report.Result == (undelete.Result{}) {
+		report.Warnings = append(report.Warnings, "no object with this prefix has a delete marker. Only a bucket with versioning retains deleted objects.")
 	}
 	if err := a.printUndeleteReport(report); err != nil {
 		return err

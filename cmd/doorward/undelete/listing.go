@@ -15,7 +15,7 @@ import (
 )
 
 // ErrUndatedMarkers rejects versitygw before anything is changed.
-var ErrUndatedMarkers = errors.New("the S3 server is versitygw, whose delete markers have the date of the upload, so the time of a deletion is unknown")
+var ErrUndatedMarkers = errors.New("the S3 server does not report the time of a deletion: it is versitygw, or a built-in server that needs an upgrade")
 
 type version struct {
 	s3list.Version
