@@ -267,6 +267,10 @@ func TestPOSIXIDsFromTheConsoleDecideOnAFileSystem(t *testing.T) {
 	}
 	setIDs("1002", "101")
 	alice.wantResponses(t, http.StatusForbidden, "GET lab/a", "PUT lab/b")
+	wait.Until(t, "the gateway has reported its shared file system", func() bool {
+		out := s.doorward(t, "explain", "--user", "alice", "--action", "s3:GetObject", "--resource", "lab/a", "--output", "json")
+		return strings.Contains(out, "needs_file_permissions")
+	})
 	b.visit("#/access/one-request/user/alice/s3:GetObject/lab%2Fa")
 	b.see("if the file permissions allow it")
 }

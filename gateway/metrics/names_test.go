@@ -39,4 +39,7 @@ func TestTheQuotasOfTooManyBucketsIncludeTheFullest(t *testing.T) {
 	if err != nil || len(all[0].Metric) != maxPayers || !strings.Contains(all[0].String(), "z-full") {
 		t.Errorf("%d series, %v", len(all[0].Metric), err)
 	}
+	if name := all[0].GetName(); name != "doorward_gateway_account_quota_used_ratio" {
+		t.Errorf("the alert rule does not read %s", name)
+	}
 }

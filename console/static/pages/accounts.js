@@ -126,7 +126,7 @@ function contents(has) {
   const gone = has.filter(({ kind }) => kind !== "bucket"), buckets = has.find(({ kind }) => kind === "bucket");
   return [
     gone.length ? `Sign-in to the account stops working, and its identities are deleted: ${gone.map(listed).join("; ")}. You can undo this under Logs, Changes.` : "Sign-in to the account stops working. You can undo this under Logs, Changes.",
-    buckets && `No object is deleted. Your own account takes over ${listed(buckets)}. Bucket policies are removed.`,
+    buckets && `No object is deleted. To delete the account, you must transfer ${listed(buckets)} to your own account. Bucket policies are removed.`,
     buckets && "Each user of your account with a policy for all buckets, such as readonly, can then read these files.",
   ].filter(Boolean);
 }

@@ -82,6 +82,8 @@ async function removeMarkers(bucket, key, markers) {
   }
 }
 
+const copyExceedsQuota = "The file must be restored as a copy, because of your permissions or a lifecycle rule.";
+
 /**
  * Restores the last content of a deleted file. A copy is the second choice, because it counts toward quotas.
  * @param {string} bucket
@@ -93,7 +95,11 @@ export async function restoreDeleted(bucket, key) {
   if (versions[at].latest) return;
   await removeMarkers(bucket, key, versions.slice(0, at));
   const [current] = await listVersions(bucket, key);
-  if (current?.size === undefined) await restoreVersion(bucket, versions[at]);
+  if (current?.size !== undefined) return;
+  await restoreVersion(bucket, versions[at]).catch((/** @type {any} */ error) => {
+    if (error.code === "QuotaExceeded") error.message = `${copyExceedsQuota} ${error.message.replaceAll("`", "")}`;
+    throw error;
+  });
 }
 
 /**
