@@ -26,9 +26,16 @@ const nodes = 3
 // valueSize is the length of what is written: that of the entry that makes a user.
 const valueSize = 160
 
+// The names of the doors before and after [Cluster.Authenticate].
+const Plain, Authenticated = "etcd", "etcd with authentication"
+
+// keyPrefix begins each key that a door writes.
+const keyPrefix = "bench-"
+
 // Cluster is a running etcd.
 type Cluster struct {
 	Version string
+	name    string // of its doors
 	runs    []*process.Process
 	clients []*clientv3.Client // to the leader
 
@@ -41,7 +48,7 @@ type Cluster struct {
 // Start makes a cluster of a program in a directory, and connects so many times to its leader.
 // On error nothing is left running.
 func Start(ctx context.Context, program, dir string, connections int) (_ *Cluster, err error) {
-	c := &Cluster{}
+	c := &Cluster{name: Plain}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, c.Close())
@@ -125,16 +132,16 @@ func (c *Cluster) leader(ctx context.Context, addresses []string) (leader string
 }
 
 // Door writes a key that is new each time.
-func (c *Cluster) Door(ctx context.Context) bench.Door { return newDoor(ctx, c.clients...) }
+func (c *Cluster) Door(ctx context.Context) bench.Door { return c.newDoor(ctx, c.clients...) }
 
 // FollowerDoor is [Cluster.Door] at a follower.
-func (c *Cluster) FollowerDoor(ctx context.Context) bench.Door { return newDoor(ctx, c.follower) }
+func (c *Cluster) FollowerDoor(ctx context.Context) bench.Door { return c.newDoor(ctx, c.follower) }
 
-func newDoor(ctx context.Context, clients ...*clientv3.Client) bench.Door {
+func (c *Cluster) newDoor(ctx context.Context, clients ...*clientv3.Client) bench.Door {
 	var n atomic.Uint64
 	run, value := rand.Text()[:6], string(make([]byte, valueSize))
-	return bench.Door{Name: "etcd", Ask: func(worker int, _ uint64) error {
-		_, err := clients[worker%len(clients)].Put(ctx, fmt.Sprintf("bench-%s-%d", run, n.Add(1)), value)
+	return bench.Door{Name: c.name, Ask: func(worker int, _ uint64) error {
+		_, err := clients[worker%len(clients)].Put(ctx, fmt.Sprintf("%s%s-%d", keyPrefix, run, n.Add(1)), value)
 		return err
 	}}
 }

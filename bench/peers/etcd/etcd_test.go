@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"errors"
 	"os/exec"
 	"testing"
 
@@ -39,5 +40,35 @@ func TestAWriteIsAcknowledged(t *testing.T) {
 	}
 	if after, err := c.leader(t.Context(), c.addresses[:]); err != nil || after == before {
 		t.Errorf("the leader was %s, and after its kill is %s: %v", before, after, err)
+	}
+}
+
+func TestWithAuthenticationOnlyTheDoorsCanWrite(t *testing.T) {
+	program, err := exec.LookPath("etcd")
+	if err != nil {
+		t.Skip("etcd is not installed: install Debian's etcd-server")
+	}
+	ctx := t.Context()
+	c, err := Start(ctx, program, t.TempDir(), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if err := c.Authenticate(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(c.Door(ctx).Ask(0, 0), c.FollowerDoor(ctx).Ask(0, 0)); err != nil {
+		t.Error(err)
+	}
+	if _, err := c.clients[0].Put(ctx, "other", ""); err == nil {
+		t.Error("the writer can write any key")
+	}
+	anonymous, err := connect(c.addresses[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer anonymous.Close()
+	if _, err := anonymous.Put(ctx, keyPrefix, ""); err == nil {
+		t.Error("a client without a user can write")
 	}
 }

@@ -22,39 +22,71 @@ import (
 // release is the folder into which `make latest-release` builds, and releaseName its version.
 const release, releaseName = "f8a1b658", "0.22"
 
-// changeDoors are the operations of the section at one product, in the order of changeRows.
+// changeDoors are the operations of one product, in the order of changeRows.
 type changeDoors struct {
 	name  string
 	doors []bench.Door
 }
 
-var changeRows = []string{"AssumeRole", "AssumeRole with a session policy", "PutUserPolicy"}
+// changeRows are the names of the doors. The last one is at a follower, and the part write lacks the last two.
+var changeRows = []string{"AssumeRole, 128 writers", "AssumeRole with a policy, 128 writers", "PutUserPolicy, 128 writers", "one writer at a follower, p50"}
 
-// changeSection compares writes to three nodes with the last release and with etcd. The last door is at a follower.
-func changeSection(p *page) (err error) {
-	b := bench.Write{Nodes: 3, Writers: []int{comparedWriters}, For: 2 * time.Second, Progress: bench.Progress{To: os.Stderr}}
-	var all []changeDoors
-	for _, build := range [][2]string{{"Doorward", p.doorward}, {releaseName, filepath.Join(filepath.Dir(p.doorward), release, "doorward")}} {
-		b.Program = build[1]
-		store, done, failed := b.Store(p.ctx)
-		if failed != nil {
-			return failed
-		}
-		defer func() { err = errors.Join(err, done()) }()
-		doors, failed := p.openChangeDoors(b, store)
-		if failed != nil {
-			return failed
-		}
-		all = append(all, changeDoors{build[0], doors})
-	}
-	return p.withEtcd(32, func(cluster *etcd.Cluster) error {
-		put := cluster.Door(p.ctx)
-		return p.compareChanges(b, append(all, changeDoors{"etcd", []bench.Door{put, put, put, cluster.FollowerDoor(p.ctx)}}))
+// changeSection compares further writes to three nodes with etcd.
+func changeSection(p *page) error {
+	return p.withChangeDoors("Doorward", p.doorward, func(ours changeDoors) error {
+		return p.withBothEtcds(func(plain, authenticated *etcd.Cluster) error {
+			return p.compareChanges("changes", 2, ours, p.openEtcdDoors(plain), p.openEtcdDoors(authenticated))
+		})
 	})
 }
 
-func (p *page) compareChanges(b bench.Write, all []changeDoors) error {
-	compare := func(door, writers int, unit report.Unit, value func(*load.Result) float64) ([]report.Figure, error) {
+// releaseChangeSection compares writes to three nodes with the last release.
+func releaseChangeSection(p *page) error {
+	return p.withChangeDoors("Doorward", p.doorward, func(ours changeDoors) error {
+		return p.withChangeDoors(releaseName, p.findRelease(), func(released changeDoors) error {
+			return p.compareChanges("release-changes", 0, ours, released)
+		})
+	})
+}
+
+func (p *page) findRelease() string {
+	return filepath.Join(filepath.Dir(p.doorward), release, "doorward")
+}
+
+func newChangeLoad(program string) bench.Write {
+	return bench.Write{Program: program, Nodes: 3, Writers: []int{comparedWriters}, For: 2 * time.Second, Progress: bench.Progress{To: os.Stderr}}
+}
+
+// withChangeDoors runs a store during use.
+func (p *page) withChangeDoors(name, program string, use func(changeDoors) error) error {
+	b := newChangeLoad(program)
+	store, done, err := b.Store(p.ctx)
+	if err != nil {
+		return err
+	}
+	doors, err := p.openChangeDoors(b, store)
+	if err == nil {
+		err = use(changeDoors{name, doors})
+	}
+	return errors.Join(err, done())
+}
+
+func (p *page) openEtcdDoors(cluster *etcd.Cluster) changeDoors {
+	put := cluster.Door(p.ctx)
+	return changeDoors{put.Name, []bench.Door{put, put, put, cluster.FollowerDoor(p.ctx)}}
+}
+
+// compareChanges measures the rows from first on.
+func (p *page) compareChanges(name string, first int, all ...changeDoors) error {
+	table := p.figures.Add(name)
+	for door := first; door < len(changeRows); door++ {
+		b, writers := newChangeLoad(""), comparedWriters
+		unit, value := report.PerSecond, (*load.Result).PerSecond
+		if door == len(changeRows)-1 {
+			b.For /= 4
+			writers = 1
+			unit, value = report.Nanoseconds, func(r *load.Result) float64 { return float64(r.Latency.ValueAtPercentile(50)) }
+		}
 		var contestants []contestant
 		for _, product := range all {
 			contestants = append(contestants, contestant{product.name, func() (float64, error) {
@@ -65,20 +97,13 @@ func (p *page) compareChanges(b bench.Write, all []changeDoors) error {
 				return value(r), nil
 			}})
 		}
-		return p.alternate(5, unit, contestants...)
-	}
-	table := p.figures.Add("changes")
-	for door, name := range changeRows {
-		figures, err := compare(door, comparedWriters, report.PerSecond, (*load.Result).PerSecond)
+		figures, err := p.alternate(5, unit, contestants...)
 		if err != nil {
 			return err
 		}
-		table.Row(name, figures...)
+		table.Row(changeRows[door], figures...)
 	}
-	b.For /= 4
-	figures, err := compare(len(changeRows), 1, report.Nanoseconds, func(r *load.Result) float64 { return float64(r.Latency.ValueAtPercentile(50)) })
-	table.Row("one client at a follower, p50", figures...)
-	return err
+	return nil
 }
 
 func rootKey(store *stores.Store) sigv4.Credentials {

@@ -61,3 +61,16 @@ func (p *page) withEtcd(connections int, use func(*etcd.Cluster) error) error {
 	}
 	return errors.Join(use(cluster), cluster.Close())
 }
+
+// withBothEtcds runs a cluster without authentication and one with it during use.
+func (p *page) withBothEtcds(use func(plain, authenticated *etcd.Cluster) error) error {
+	const connections = 32
+	return p.withEtcd(connections, func(plain *etcd.Cluster) error {
+		return p.withEtcd(connections, func(authenticated *etcd.Cluster) error {
+			if err := authenticated.Authenticate(p.ctx); err != nil {
+				return err
+			}
+			return use(plain, authenticated)
+		})
+	})
+}

@@ -45,14 +45,35 @@ func listFormRequests() (all []formRequest) {
 		formRequest{"listing of 1,000 versions", true, measureVersionListing})
 }
 
-// formPair is a form of the file server, and the service with which it is compared.
-type formPair struct {
-	name       string
-	ours, peer stack
+// form is a way to run an S3 service.
+type form struct {
+	name  string
+	start func(*files.Stacks) (*files.Server, error)
 }
 
-// formSection compares the one-process form with MinIO, and both modes of doorward-s3 with the latest release.
-func formSection(p *page) (err error) {
+const oneProcess = "one process"
+
+// formSection compares the one-process form with MinIO.
+func formSection(p *page) error {
+	return p.compareForms("forms",
+		form{oneProcess, func(s *files.Stacks) (*files.Server, error) { return s.StartDev(p.ctx, p.doorward) }},
+		form{minioServer, func(s *files.Stacks) (*files.Server, error) { return s.StartPlainMinIO(p.ctx, p.findMinIO()) }})
+}
+
+// releaseFormSection compares both modes of doorward-s3 with the latest release.
+func releaseFormSection(p *page) error {
+	builtIn := func(name, program string) form {
+		return form{name, func(s *files.Stacks) (*files.Server, error) { return s.StartBuiltIn(p.ctx, program, name) }}
+	}
+	shared := func(name, program string) form {
+		return form{name, func(s *files.Stacks) (*files.Server, error) { return s.StartShared(p.ctx, program, name) }}
+	}
+	return errors.Join(
+		p.compareForms("release-forms", builtIn(builtInStack, p.doorward), builtIn(releaseName, p.findRelease())),
+		p.compareForms("release-forms/shared", shared(sharedStack, p.doorward), shared(sharedStack+"-"+releaseName, p.findRelease())))
+}
+
+func (p *page) compareForms(name string, ours, peer form) (err error) {
 	dir, err := os.MkdirTemp("", "doorward-bench-")
 	if err != nil {
 		return err
@@ -67,26 +88,22 @@ func formSection(p *page) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, stacks.Close()) }()
-	pairs, err := p.startPairs(stacks)
-	if err != nil {
-		return err
-	}
-	table := p.figures.Add("forms", "file system", fileSystem)
-	for _, r := range listFormRequests() {
-		var ratios []report.Figure
-		for _, pair := range pairs {
-			if r.isVersioned && pair.ours.versioned == nil {
-				continue
-			}
-			figures, err := p.alternate(5, report.Nanoseconds, p.enter(pair.ours, r), p.enter(pair.peer, r))
-			if err != nil {
-				return fmt.Errorf("%s: %w", r.name, err)
-			}
-			ratio := figures[2]
-			ratio.Name = pair.name
-			ratios = append(ratios, ratio)
+	var pair [2]stack
+	for i, f := range []form{ours, peer} {
+		if pair[i], err = p.startForm(stacks, f); err != nil {
+			return fmt.Errorf("%s: %w", f.name, err)
 		}
-		table.Row(r.name, ratios...)
+	}
+	table := p.figures.Add(name, "file system", fileSystem)
+	for _, r := range listFormRequests() {
+		if r.isVersioned && pair[0].versioned == nil {
+			continue
+		}
+		figures, err := p.alternate(5, report.Nanoseconds, p.enter(pair[0], r), p.enter(pair[1], r))
+		if err != nil {
+			return fmt.Errorf("%s: %w", r.name, err)
+		}
+		table.Row(r.name, figures...)
 	}
 	return nil
 }
@@ -96,35 +113,12 @@ func (p *page) enter(s stack, r formRequest) contestant {
 	return contestant{s.name, func() (float64, error) { return r.round(p.ctx, server) }}
 }
 
-func (p *page) startPairs(stacks *files.Stacks) (_ []formPair, failed error) {
-	previous := filepath.Join(filepath.Dir(p.doorward), release, "doorward")
-	start := func(name string, run func() (*files.Server, error)) stack {
-		if failed != nil {
-			return stack{}
-		}
-		s, err := p.fillStack(name, false, run)
-		if err == nil && !strings.HasPrefix(name, sharedStack) {
-			s.versioned, err = p.addManyVersions(s.plain)
-		}
-		if err != nil {
-			failed = fmt.Errorf("%s: %w", name, err)
-		}
-		return s
+func (p *page) startForm(stacks *files.Stacks, f form) (stack, error) {
+	s, err := p.fillStack(f.name, false, func() (*files.Server, error) { return f.start(stacks) })
+	if err == nil && !strings.HasPrefix(f.name, sharedStack) {
+		s.versioned, err = p.addManyVersions(s.plain)
 	}
-	pairs := []formPair{{
-		"one process ÷ MinIO",
-		start("dev", func() (*files.Server, error) { return stacks.StartDev(p.ctx, p.doorward) }),
-		start(minioServer, func() (*files.Server, error) { return stacks.StartPlainMinIO(p.ctx, p.findMinIO()) }),
-	}, {
-		builtInStack + " ÷ " + releaseName,
-		start(builtInStack, func() (*files.Server, error) { return stacks.StartBuiltIn(p.ctx, p.doorward, "builtin") }),
-		start(releaseName, func() (*files.Server, error) { return stacks.StartBuiltIn(p.ctx, previous, "builtin-previous") }),
-	}, {
-		sharedStack + " ÷ " + releaseName,
-		start(sharedStack, func() (*files.Server, error) { return stacks.StartShared(p.ctx, p.doorward, "shared") }),
-		start(sharedStack+" "+releaseName, func() (*files.Server, error) { return stacks.StartShared(p.ctx, previous, "shared-previous") }),
-	}}
-	return pairs, failed
+	return s, err
 }
 
 // describeFileSystem names the file system of a folder, and for ext4 whether it has a journal.

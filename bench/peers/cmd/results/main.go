@@ -1,5 +1,5 @@
-// Command results measures Doorward and its peers in one run, and writes RESULTS.md and its plots into the
-// current folder.
+// Command results measures Doorward and its peers in one run, and writes RESULTS.md, CAPACITY.md and their plots
+// into the current folder. It prints the comparison with the last release.
 //
 // Each part is measured in its own process and saved as a file, so a part that fails, crashes or hangs does not
 // affect the others. The page is written from these files, which are committed, and the templates in text/. With
@@ -28,20 +28,45 @@ type part struct {
 	measure func(*page) error
 }
 
-// parts are in the order of the page.
-var parts = []part{
-	{"decision", decisionSection}, {"policies", policySection}, {"requests", requestSection}, {"caches", cacheSection}, {"authz", authzSection},
-	{"datapath", dataPathSection}, {"deployed", deployedSection}, {"flood", floodSection},
-	{"stack", stackSection}, {"forms", formSection}, {"idle", idleSection}, {"files", filesSection}, {"synced", syncedSection},
-	{"waits", waitSection}, {"used", usedSection}, {"tenfold", tenfoldSection},
-	{"write", writeSection}, {"changes", changeSection}, {"calls", callSection}, {"large", largeSection},
-	{"overload", overloadSection}, {"burst", burstSection},
-	{"failover", failoverSection}, {"fleet", fleetSection}, {"scale", scaleSection},
+// sheet is a page. Its parts are in the order of the page, after the template text/NAME.tmpl.
+type sheet struct {
+	name     string
+	file     string // empty if it is only printed
+	isOneRun bool   // otherwise each part names its run
+	parts    []part
 }
 
-func names() (names []string) {
-	for _, part := range parts {
-		names = append(names, part.name)
+var (
+	peerSheet = sheet{"peers", "RESULTS.md", true, []part{
+		{"decision", decisionSection}, {"policies", policySection}, {"requests", requestSection},
+		{"datapath", dataPathSection}, {"deployed", deployedSection},
+		{"stack", stackSection}, {"forms", formSection}, {"files", filesSection}, {"synced", syncedSection},
+		{"write", writeSection}, {"changes", changeSection}, {"calls", callSection}, {"failover", failoverSection},
+	}}
+	capacitySheet = sheet{"capacity", "CAPACITY.md", false, []part{
+		{"caches", cacheSection}, {"authz", authzSection}, {"flood", floodSection}, {"idle", idleSection},
+		{"waits", waitSection}, {"used", usedSection}, {"tenfold", tenfoldSection}, {"large", largeSection},
+		{"overload", overloadSection}, {"burst", burstSection}, {"fleet", fleetSection}, {"scale", scaleSection},
+	}}
+	releaseSheet = sheet{"release", "", true, []part{{"release-changes", releaseChangeSection}, {"release-forms", releaseFormSection}}}
+	sheets       = []sheet{peerSheet, capacitySheet, releaseSheet}
+)
+
+// selectParts returns the sheet with the parts that names has. Its own name stands for all of them.
+func (s sheet) selectParts(names []string) sheet {
+	if !slices.Contains(names, s.name) {
+		s.parts = slices.DeleteFunc(slices.Clone(s.parts), func(p part) bool { return !slices.Contains(names, p.name) })
+	}
+	return s
+}
+
+// listNames returns the names of the sheets and their parts.
+func listNames() (names []string) {
+	for _, s := range sheets {
+		names = append(names, s.name)
+		for _, part := range s.parts {
+			names = append(names, part.name)
+		}
 	}
 	return names
 }
@@ -66,9 +91,9 @@ func main() {
 	}
 	var o options
 	flag.IntVar(&o.rounds, "rounds", 15, "`number` of rounds for in-process comparisons")
-	only := flag.String("only", "", "measure these `parts`, separated by commas, and print them instead of writing the page: "+strings.Join(names(), ", "))
+	only := flag.String("only", "", "measure these `parts` or pages, separated by commas, and print them instead of writing the pages: "+strings.Join(listNames(), ", "))
 	flag.BoolVar(&o.short, "short", false, "dry run: measure briefly, and print the page instead of writing it")
-	flag.BoolVar(&o.saved, "saved", false, "write the page from the saved measurements; with -only, measure those parts again first")
+	flag.BoolVar(&o.saved, "saved", false, "write the pages from the saved measurements; with -only, measure those parts again first")
 	flag.StringVar(&o.doorward, "doorward", "../bin/doorward", "`program` to measure")
 	flag.StringVar(&o.figures, "figures", "measurements", "`folder` of the saved measurements")
 	flag.StringVar(&o.runID, "part-of", "", "internal: measure one part of the run with this `ID`, and save it")
@@ -84,52 +109,74 @@ func main() {
 
 func (o options) run(ctx context.Context) (err error) {
 	for _, name := range o.only {
-		if !slices.Contains(names(), name) {
-			return fmt.Errorf("unknown part %q: want %s", name, strings.Join(names(), ", "))
+		if !slices.Contains(listNames(), name) {
+			return fmt.Errorf("unknown part %q: want %s", name, strings.Join(listNames(), ", "))
 		}
+	}
+	if o.saved && o.short {
+		return errors.New("-short would replace saved measurements with a dry run; omit -saved or -short")
 	}
 	if o.doorward, err = filepath.Abs(o.doorward); err != nil {
 		return err
 	}
-	if o.runID != "" {
-		return o.measureHere(ctx, parts[slices.Index(names(), o.only[0])])
-	}
-	isTrial, measured := !o.saved && (o.short || len(o.only) > 0), o.only
+	isTrial := !o.saved && (o.short || len(o.only) > 0)
 	if !o.saved && len(o.only) == 0 {
-		measured = names()
+		o.only = listNames()
 	}
-	switch {
-	case o.saved && o.short:
-		return errors.New("-short would replace saved measurements with a dry run; omit -saved or -short")
-	case isTrial:
-		if o.figures, err = os.MkdirTemp("", "doorward-results-"); err != nil {
-			return err
+	run := report.NewRun("")
+	for _, s := range sheets {
+		selected := s.selectParts(o.only)
+		switch {
+		case o.runID != "" && len(selected.parts) > 0:
+			return o.measureHere(ctx, selected.parts[0])
+		case o.runID != "":
+		case isTrial || s.file == "":
+			err = errors.Join(err, o.printSheet(ctx, run, selected))
+		default:
+			err = errors.Join(err, o.writeSheet(ctx, run, s, selected))
 		}
 	}
+	return err
+}
+
+// printSheet leaves the saved measurements unchanged.
+func (o options) printSheet(ctx context.Context, run report.Run, s sheet) (err error) {
+	if len(s.parts) == 0 {
+		return nil
+	}
+	if o.figures, err = os.MkdirTemp("", "doorward-results-"); err != nil {
+		return err
+	}
+	if err := o.measureSheet(ctx, run, s); err != nil {
+		return err
+	}
+	text, err := render(o.figures, o.figures, s)
+	fmt.Print(text)
+	return err
+}
+
+// writeSheet measures the selected parts first. It leaves the page unchanged if a part has failed or is missing.
+func (o options) writeSheet(ctx context.Context, run report.Run, s, selected sheet) error {
+	if s.isOneRun && len(selected.parts) > 0 && len(selected.parts) < len(s.parts) {
+		return fmt.Errorf("%s is from one run: measure all of %s, or omit -saved", s.file, s.name)
+	}
+	if err := o.measureSheet(ctx, run, selected); err != nil {
+		return err
+	}
+	text, err := render(o.figures, ".", s)
+	if err != nil {
+		return fmt.Errorf("%s is unchanged: %w", s.file, err)
+	}
+	return os.WriteFile(s.file, []byte(text), 0o644)
+}
+
+func (o options) measureSheet(ctx context.Context, run report.Run, s sheet) error {
 	if err := os.MkdirAll(o.figures, 0o755); err != nil {
 		return err
 	}
-	fmt.Fprintln(os.Stderr, "measurements are saved in", o.figures)
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	if err := o.measureParts(ctx, self, report.NewRun(""), measured); err != nil {
-		return err
-	}
-	if isTrial {
-		text, err := render(o.figures, o.figures, measured)
-		fmt.Print(text)
-		return err
-	}
-	return writePage(o.figures)
-}
-
-// writePage leaves RESULTS.md unchanged if a part has failed or is missing.
-func writePage(figures string) error {
-	text, err := render(figures, ".", names())
-	if err != nil {
-		return fmt.Errorf("RESULTS.md is unchanged: %w", err)
-	}
-	return os.WriteFile("RESULTS.md", []byte(text), 0o644)
+	return o.measureParts(ctx, self, run, s.parts)
 }

@@ -21,8 +21,12 @@ import (
 const partTimeout, stopTimeout = 20 * time.Minute, 30 * time.Second
 
 // measureParts runs program once for each part. Afterwards each part has a saved file, with its error if it failed.
-func (o options) measureParts(ctx context.Context, program string, run report.Run, names []string) error {
-	for _, name := range names {
+func (o options) measureParts(ctx context.Context, program string, run report.Run, parts []part) error {
+	for _, part := range parts {
+		if ctx.Err() != nil { // before the saved file is removed
+			return ctx.Err()
+		}
+		name := part.name
 		if err := os.Remove(savedFile(o.figures, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
@@ -36,15 +40,12 @@ func (o options) measureParts(ctx context.Context, program string, run report.Ru
 		if err := s.write(o.figures, name); err != nil {
 			return err
 		}
-		fmt.Fprintf(os.Stderr, "%s took %v\n", name, s.Took.Round(time.Second))
+		fmt.Fprintf(os.Stderr, "%s took %v, and is saved in %s\n", name, s.Took.Round(time.Second), o.figures)
 		if s.Error != "" {
 			fmt.Fprintf(os.Stderr, "%s FAILED: %s\n", name, s.Error)
 		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
 	}
-	return nil
+	return ctx.Err()
 }
 
 func (o options) runPart(ctx context.Context, program, runID, name string) error {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"embed"
 	"errors"
@@ -26,42 +27,36 @@ type page struct {
 	doorward string
 
 	// While writing:
-	pictures string            // the folder for plots
-	failed   map[string]string // errors by part
-	repeated []laterRun
-}
-
-// laterRun has the parts that were measured again in one run.
-type laterRun struct {
-	run   report.Run
-	parts []string
-}
-
-func (l laterRun) String() string {
-	return fmt.Sprintf("`%s` (%s, %s, commit %s)", strings.Join(l.parts, "`, `"), l.run.Started.Format(time.DateOnly), l.run.Processor, l.run.Commit)
+	pictures string                // the folder for plots
+	failed   map[string]string     // errors by part
+	runs     map[string]report.Run // by part
 }
 
 //go:embed text/*.tmpl
 var texts embed.FS
 
-// render returns the page with the named parts from their saved files in dir, and writes its plots. If parts have
-// failed, it returns both the page and an error.
-func render(dir, pictures string, names []string) (string, error) {
-	p, err := loadPage(dir, names)
+// render returns a page from the saved files of its parts in dir, and writes its plots. If parts have failed, it returns both the
+// page and an error.
+func render(dir, pictures string, s sheet) (string, error) {
+	p, err := loadPage(dir, s)
 	if err != nil {
 		return "", err
 	}
 	p.pictures = pictures
 	templates, err := template.New("").Funcs(template.FuncMap{
-		"table": p.table, "picture": p.picture, "summary": p.summary, "run": p.describeRun,
-		"rounds": func() int { return p.rounds },
+		"table": p.table, "picture": p.picture, "summary": p.summary, "setting": p.findSetting,
+		"run": func() report.Run { return p.figures.Run }, "rounds": func() int { return p.rounds },
 	}).ParseFS(texts, "text/*.tmpl")
 	if err != nil {
 		return "", err
 	}
 	var text strings.Builder
-	for _, name := range append([]string{"head"}, names...) {
+	for _, part := range append([]part{{name: s.name}}, s.parts...) {
+		name := part.name
 		err = errors.Join(err, templates.ExecuteTemplate(&text, name+".tmpl", nil))
+		if run, ok := p.runs[name]; ok && !s.isOneRun {
+			fmt.Fprintf(&text, "\n*%s, %d cores, %s, commit %s.*\n", run.Processor, run.Processors, run.Started.Format(time.DateOnly), run.Commit)
+		}
 		if reason := p.failed[name]; reason != "" {
 			fmt.Fprintf(&text, "\n**This part is incomplete:** %s\n", firstLine(reason))
 			err = errors.Join(err, fmt.Errorf("part %s failed: %s", name, reason))
@@ -78,55 +73,42 @@ func firstLine(text string) string {
 	return line
 }
 
-// loadPage joins the saved parts. The oldest part defines the run.
-func loadPage(dir string, names []string) (*page, error) {
-	p, runs := &page{figures: new(report.Report), failed: map[string]string{}}, map[string]report.Run{}
-	for _, name := range names {
-		s, err := readSaved(dir, name)
+// loadPage joins the saved parts. The first part defines the run.
+func loadPage(dir string, from sheet) (*page, error) {
+	p := &page{figures: new(report.Report), failed: map[string]string{}, runs: map[string]report.Run{}}
+	for _, part := range from.parts {
+		s, err := readSaved(dir, part.name)
 		if errors.Is(err, os.ErrNotExist) {
-			p.failed[name] = "it was not measured"
+			p.failed[part.name] = "it was not measured"
 			continue
 		} else if err != nil {
 			return nil, err
 		}
 		all := p.figures
-		runs[name] = s.Report.Run
-		if all.Run.ID == "" || s.Report.Run.Started.Before(all.Run.Started) {
+		if len(p.runs) == 0 {
 			all.Run, p.rounds = s.Report.Run, s.Rounds
 		}
-		all.Tables, all.Curves = append(all.Tables, s.Report.Tables...), append(all.Curves, s.Report.Curves...)
-		p.failed[name] = s.Error
-	}
-	if len(runs) == 0 {
-		return nil, fmt.Errorf("%s has no saved measurements: run make bench first", dir)
-	}
-	for _, name := range names {
-		if run, ok := runs[name]; ok && run.ID != p.figures.Run.ID {
-			p.addRepeated(name, run)
+		if from.isOneRun && s.Report.Run.ID != all.Run.ID {
+			return nil, fmt.Errorf("the part %s is from another run: measure all of %s", part.name, from.name)
 		}
+		p.runs[part.name] = s.Report.Run
+		all.Tables, all.Curves = append(all.Tables, s.Report.Tables...), append(all.Curves, s.Report.Curves...)
+		p.failed[part.name] = s.Error
+	}
+	if len(p.runs) == 0 {
+		return nil, fmt.Errorf("%s has no saved measurements: run make bench first", dir)
 	}
 	return p, nil
 }
 
-func (p *page) addRepeated(part string, run report.Run) {
-	at := slices.IndexFunc(p.repeated, func(l laterRun) bool { return l.run.ID == run.ID })
-	if at < 0 {
-		at = len(p.repeated)
-		p.repeated = append(p.repeated, laterRun{run: run})
+// findSetting returns the value of a table's setting.
+func (p *page) findSetting(table, name string) string {
+	for _, s := range cmp.Or(p.figures.Find(table), &report.Table{}).Settings {
+		if s.Name == name {
+			return s.Value
+		}
 	}
-	p.repeated[at].parts = append(p.repeated[at].parts, part)
-}
-
-func (p *page) describeRun() string {
-	text := fmt.Sprintf("Measured by `make bench` on %s.", p.figures.Run)
-	var later []string
-	for _, run := range p.repeated {
-		later = append(later, run.String())
-	}
-	if len(later) > 0 {
-		text += " These parts are from later runs: " + strings.Join(later, "; ") + "."
-	}
-	return text
+	return "unknown"
 }
 
 // details are the columns that only the saved measurements have.
@@ -165,7 +147,7 @@ func (p *page) formatCell(at place) string {
 	switch {
 	case !ok, at.figure == throttleTime && f.Value == 0:
 		return ""
-	case slices.ContainsFunc(summary, func(c comparison) bool { return c.ratio().isSame(at) }):
+	case slices.ContainsFunc(p.listSummary(), func(c comparison) bool { return c.ratio.isSame(at) }):
 		return " [above](#benchmark-results)"
 	}
 	return " " + f.String()

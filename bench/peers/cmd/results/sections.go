@@ -44,7 +44,7 @@ func writeSection(p *page) (err error) {
 		return err
 	}
 	defer leader.Close()
-	return p.withEtcd(32, func(cluster *etcd.Cluster) error { return p.writes(b, leader, cluster) })
+	return p.withBothEtcds(func(plain, authenticated *etcd.Cluster) error { return p.writes(b, leader, plain, authenticated) })
 }
 
 // The rates with at least comparedWriters are compared with each other, so they are medians of comparedTurns.
@@ -76,9 +76,9 @@ func (p *page) driveWrites(b bench.Write, leader *bench.Leader, competing []*ben
 	return seen, nil
 }
 
-func (p *page) writes(b bench.Write, leader *bench.Leader, cluster *etcd.Cluster) error {
-	competing := []*bench.Door{&leader.Log, &leader.Bare, &leader.Users, &leader.Roles, &leader.Narrowed, new(cluster.Door(p.ctx))}
-	table := p.figures.Add("write", "nodes", b.Nodes, "etcd", cluster.Version, "seconds", b.For.Seconds())
+func (p *page) writes(b bench.Write, leader *bench.Leader, plain, authenticated *etcd.Cluster) error {
+	competing := []*bench.Door{&leader.Log, &leader.Bare, &leader.Users, &leader.Roles, &leader.Narrowed, new(plain.Door(p.ctx)), new(authenticated.Door(p.ctx))}
+	table := p.figures.Add("write", "nodes", b.Nodes, "etcd", plain.Version, "seconds", b.For.Seconds())
 	lines := make([]report.Curve, len(competing))
 	seen, err := p.driveWrites(b, leader, competing)
 	if err != nil {

@@ -1,21 +1,24 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/doorward/doorward/bench/peers/etcd"
 	"github.com/doorward/doorward/bench/peers/front"
 	"github.com/doorward/doorward/bench/peers/policies"
 	"github.com/doorward/doorward/bench/report"
 )
 
-// comparison is a row of the first table.
+// comparison is a candidate for the first table, which has the headlines and every loss.
 type comparison struct {
-	name    string
-	clients int
-	ours    place
-	peers   []peer
+	name       string
+	ours       place
+	peers      []peer
+	ratio      place // of ours to the peer in each round, which only the first table then shows; it can be empty
+	isHeadline bool
 }
 
 // peer is the figure of another product.
@@ -24,103 +27,150 @@ type peer struct {
 	place
 }
 
-// summary has the main wins, and every kind of loss against a peer.
-var summary = []comparison{
-	{"one decision over a Unix socket, the server's CPU time", 1, place{decisionTable, ourSidecar, cpuTime}, []peer{{opaServer, place{decisionTable, opaServer, cpuTime}}}},
-	{"the same, median latency", 1, place{decisionTable, ourSidecar, "p50"}, []peer{{opaServer, place{decisionTable, opaServer, "p50"}}}},
-	{"policy decision, 1,000 statements", 1, place{"policies", "1000", "Doorward"}, otherEngines("1000")},
-	{"signed request, verified and authorized", 1, place{"requests", "end to end; 1000 statements", cpuTime},
-		[]peer{{"MinIO's signer and policy engine", place{"requests", "minio-go signer, then minio/pkg policy; 1000 statements", cpuTime}}}},
-	compareProxies("gateway, GET of 4 KiB with TLS and the access log", smallTable, smallGet),
-	compareProxies("gateway, PUT of 4 KiB with TLS and the access log", smallTable, smallPut),
-	compareProxies("gateway, GET of 4 KiB without TLS", peersTable, plainGetSmall),
-	compareProxies("gateway, 1 GiB, TLS download", peersTable, tlsGet),
-	compareProxies("gateway, 1 GiB, TLS upload", peersTable, tlsPutUnsigned),
-	compareProxies("gateway, 1 GiB, TLS upload with a CRC32 trailer", peersTable, tlsPutTrailer),
-	compareProxies("gateway, 1 GiB, download without TLS", peersTable, plainGet),
-	compareProxies("gateway, 1 GiB, upload with a CRC32 trailer, without TLS", peersTable, plainPut),
-	compareServers("whole stack, ", 32, "stack/32", "GET of 4 KiB", builtInStack, minioServer),
-	compareServers("whole stack, ", 32, "stack/32", "PUT of 4 KiB to a new key", builtInStack, minioServer),
-	compareServers("whole stack, ", 32, "stack/32"+versionedSuffix, versionedPutRow, builtInStack, minioServer),
-	compareServers("whole stack, ", 32, "stack/32"+versionedSuffix, "versioned DELETE of 4 KiB", builtInStack, minioServer),
-	compareServers("whole stack without syncs, ", 1, "stack/versitygw", "GET of 4 KiB", builtInStack+unsynced, versitygwStack),
-	compareServers("whole stack without syncs, ", 1, "stack/versitygw", "overwrite of 4 KiB", builtInStack+unsynced, versitygwStack),
-	compareServers("shared file server, ", 1, filesTable, "PUT of 4 KiB", "doorward-s3", versitygwStack),
-	{"failover, median time until the next write", 1, place{"failover", leaderKilled, "p50"}, []peer{{"etcd", place{etcdFailover, etcdKilled, "p50"}}}},
-	{"unauthenticated writes over HTTP", comparedWriters, place{"write", "Doorward over HTTP, 128 writers", "rate"}, etcdPuts},
-	{"IAM API changes", comparedWriters, place{"write", "Doorward API, 128 writers", "rate"}, etcdPuts},
-	{"AssumeRole with a session policy", comparedWriters, place{"write", "Doorward AssumeRole with a policy, 128 writers", "rate"}, etcdPuts},
-}
-
-var etcdPuts = []peer{{"etcd, unauthenticated puts", place{"write", "etcd, 128 writers", "rate"}}}
-
 // cpuTime is the column that bench.Costs returns.
 const cpuTime = "processor time"
 
-func otherEngines(statements string) (peers []peer) {
+// level is the factor below which two figures count as equal.
+const level = 1.05
+
+// columns compares the columns of a table in each of its rows.
+type columns struct {
+	subject, table, ours, ratio string
+	peers, headlines            []string
+}
+
+var (
+	proxies    = []string{front.HAProxy, front.Nginx}
+	minio      = []string{minioServer}
+	versitygws = []string{versitygwStack}
+	etcds      = []string{etcd.Plain, etcd.Authenticated}
+)
+
+var comparedColumns = []columns{
+	{"policy decision, statements", "policies", "Doorward", "", listOtherEngines(), []string{"1000"}},
+	{"gateway", peersTable, front.Gateway, "÷ best peer", proxies, []string{tlsGet, tlsPutUnsigned}},
+	{"gateway", smallTable, front.Gateway, "", proxies, []string{smallGet}},
+	{"gateway and sidecar", smallTable, "gateway and sidecar", "", proxies, nil},
+	{"gateway", secureTable, front.Gateway, "÷ best peer", proxies, nil},
+	{"built-in server, 32 clients", "stack/32", builtInStack, "built-in ÷ MinIO", minio, []string{"GET of 4 KiB", "PUT of 4 KiB to a new key"}},
+	{"built-in server, 32 clients", "stack/32" + versionedSuffix, builtInStack, "built-in ÷ MinIO", minio, nil},
+	{"built-in server, one client", "stack/1", builtInStack, "built-in ÷ MinIO", minio, nil},
+	{"built-in server, one client", "stack/1" + versionedSuffix, builtInStack, "built-in ÷ MinIO", minio, nil},
+	{"built-in server without syncs", "stack/versitygw", builtInStack + unsynced, "built-in ÷ versitygw", versitygws, nil},
+	{oneProcess, "forms", oneProcess, "÷ MinIO", minio, []string{"GET of 4 KiB"}},
+	{"shared mode, 32 clients", "stack/32", sharedStack, "shared ÷ MinIO", minio, nil},
+	{"shared mode, one client", "stack/1", sharedStack, "shared ÷ MinIO", minio, nil},
+	{"shared mode without syncs", "stack/versitygw", sharedStack + unsynced, "shared ÷ versitygw", versitygws, nil},
+	{"shared mode without a gateway", filesTable, "doorward-s3", overVersitygw, versitygws, nil},
+	{"one node", "calls", "Doorward", "÷ MinIO", minio, nil},
+	{"three nodes", "changes", "Doorward", "÷ " + etcd.Plain, etcds[:1], nil},
+	{"three nodes", "changes", "Doorward", "÷ " + etcd.Authenticated, etcds[1:], nil},
+}
+
+func listOtherEngines() (names []string) {
 	for _, e := range policies.Engines[1:] {
-		peers = append(peers, peer{e.Name, place{"policies", statements, e.Name}})
+		names = append(names, e.Name)
 	}
-	return peers
+	return names
 }
 
-func compareProxies(name, table, row string) comparison {
-	all := slices.Concat(traffics, smallTraffics)
-	i := slices.IndexFunc(all, func(t traffic) bool { return t.name == row })
-	return comparison{name, all[i].clients, place{table, row, front.Gateway}, []peer{
-		{front.HAProxy, place{table, row, front.HAProxy}}, {front.Nginx, place{table, row, front.Nginx}},
-	}}
+func (c columns) listComparisons(p *page) (all []comparison) {
+	rows := slices.Clone(c.headlines)
+	for _, row := range cmp.Or(p.figures.Find(c.table), &report.Table{}).Rows {
+		if !slices.Contains(rows, row.Name) {
+			rows = append(rows, row.Name)
+		}
+	}
+	for i, row := range rows {
+		x := comparison{name: c.subject + ": " + label(row), ours: place{c.table, row, c.ours}, ratio: place{c.table, row, c.ratio}, isHeadline: i < len(c.headlines)}
+		for _, name := range c.peers {
+			x.peers = append(x.peers, peer{name, place{c.table, row, name}})
+		}
+		all = append(all, x)
+	}
+	return all
 }
 
-func compareServers(prefix string, clients int, table, row, ours, theirs string) comparison {
-	return comparison{prefix + label(row), clients, place{table, row, ours}, []peer{{theirs, place{table, row, theirs}}}}
+// compareRows compares two rows of a table, as a headline.
+func compareRows(name, table, column, ours, theirs, peerName string) comparison {
+	return comparison{name: name, ours: place{table, ours, column}, peers: []peer{{peerName, place{table, theirs, column}}}, isHeadline: true}
 }
 
-// summary returns the first table.
+func listComparisons(p *page) []comparison {
+	all := []comparison{
+		compareRows("one decision over a Unix socket", decisionTable, cpuTime, ourSidecar, opaServer, opaServer),
+		compareRows("the same, median latency", decisionTable, "p50", ourSidecar, opaServer, opaServer),
+		compareRows("signed request, verified and authorized", "requests", cpuTime, "end to end; 1000 statements",
+			"minio-go signer, then minio/pkg policy; 1000 statements", "MinIO's signer and policy engine"),
+		{name: "failover, median time until the next write", ours: place{"failover", leaderKilled, "p50"},
+			peers: []peer{{etcd.Plain, place{etcdFailover, etcdKilled, "p50"}}}, isHeadline: true},
+	}
+	all[0].ratio = place{decisionTable, ourSidecar, "CPU time ÷ OPA's"}
+	for _, c := range comparedColumns {
+		all = append(all, c.listComparisons(p)...)
+	}
+	for _, row := range cmp.Or(p.figures.Find("write"), &report.Table{}).Rows {
+		door, writers, _ := strings.Cut(row.Name, ", ")
+		if !strings.HasPrefix(door, "Doorward") || writers != "1 writers" && writers != "128 writers" {
+			continue // the page has only these rows
+		}
+		for _, name := range etcds {
+			c := compareRows("three nodes: "+label(row.Name), "write", "rate", row.Name, name+", "+writers, name)
+			c.isHeadline = row.Name == "Doorward API, 128 writers"
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+// listSummary returns the rows of the first table.
+func (p *page) listSummary() []comparison {
+	return slices.DeleteFunc(listComparisons(p), func(c comparison) bool {
+		_, times := c.evaluate(p)
+		return !c.isHeadline && (times == 0 || 1/times < level)
+	})
+}
+
+// summary returns the first table, the best result first.
 func (p *page) summary() string {
+	rows := p.listSummary()
+	slices.SortStableFunc(rows, func(a, b comparison) int {
+		_, first := a.evaluate(p)
+		_, second := b.evaluate(p)
+		return cmp.Compare(second, first)
+	})
 	var b strings.Builder
-	b.WriteString("| | clients | Doorward | best peer | | Doorward is |\n|---|--:|--:|---|--:|---|\n")
-	for _, c := range summary {
-		fmt.Fprintf(&b, "| %s | %d | %s |\n", c.name, c.clients, c.cells(p))
+	b.WriteString("| | peer | Doorward is |\n|---|---|---|\n")
+	for _, c := range rows {
+		fmt.Fprintf(&b, "| %s | %s |\n", c.name, c.formatCells(p))
 	}
 	return b.String()
 }
 
-func (c comparison) cells(p *page) string {
+// evaluate returns the best peer, and how many times Doorward is better. That is zero if a figure is missing.
+func (c comparison) evaluate(p *page) (peer string, times float64) {
 	ours, measured := p.find(c.ours)
-	if !measured || ours.Value == 0 {
-		return "| | | not measured" + p.describeFailure(c.ours.table)
+	peer, theirs, found := p.findBest(c.peers)
+	if !measured || ours.Value == 0 || !found {
+		return "", 0
 	}
-	name, theirs, found := p.findBest(c.peers)
-	if !found {
-		return fmt.Sprintf("%s | | | not compared%s", ours, p.describeFailure(c.peers[0].table))
+	if ratio, ok := p.find(c.ratio); ok {
+		ours.Value, theirs.Value = ratio.Value, 1
 	}
-	times := advantage(ours, theirs)
-	if ratio, ok := p.find(c.ratio()); ok {
-		times = 1 / ratio.Value
-	}
-	verdict := "level"
-	if times >= 1.05 {
-		verdict = formatFactor(times) + " better"
-	} else if 1/times >= 1.05 {
-		verdict = "**" + formatFactor(1/times) + " worse**"
-	}
-	return fmt.Sprintf("%s | %s | %s | %s", ours, name, theirs, verdict)
+	return peer, advantage(ours, theirs)
 }
 
-// ratioColumns maps a table and its column of Doorward's times to the column that divides them by the peer's in each round.
-var ratioColumns = map[[2]string]string{
-	{decisionTable, cpuTime}:                     "CPU time ÷ OPA's",
-	{peersTable, front.Gateway}:                  "÷ best peer",
-	{"stack/32", builtInStack}:                   "built-in ÷ MinIO",
-	{"stack/32" + versionedSuffix, builtInStack}: "built-in ÷ MinIO",
-	{"stack/versitygw", builtInStack + unsynced}: "built-in ÷ versitygw",
-	{filesTable, "doorward-s3"}:                  "÷ versitygw",
-}
-
-// ratio returns the place of the comparison's measured ratio, which only the first table shows. Not every table has one.
-func (c comparison) ratio() place {
-	return place{c.ours.table, c.ours.row, ratioColumns[[2]string{c.ours.table, c.ours.figure}]}
+func (c comparison) formatCells(p *page) string {
+	peer, times := c.evaluate(p)
+	switch {
+	case times == 0:
+		return "| not measured" + p.describeFailure(c.ours.table)
+	case times >= level:
+		return peer + " | " + formatFactor(times) + " better"
+	case 1/times >= level:
+		return peer + " | **" + formatFactor(1/times) + " worse**"
+	}
+	return peer + " | level"
 }
 
 // advantage returns how many times a is better than b. A higher rate is better, and a lower time.

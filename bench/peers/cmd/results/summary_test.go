@@ -14,7 +14,12 @@ func TestTheFirstScreenShowsWinsAndLosses(t *testing.T) {
 		return report.Figure{Name: name, Unit: report.Nanoseconds, Value: value}
 	}
 	p.figures.Add("policies").Row("1000", ns("Doorward", 120), ns("MinIO", 90_000), ns("OPA", 30_000), report.Figure{Name: "Casbin"})
-	p.figures.Add(peersTable).Row(tlsGet, ns("gateway", 102), ns("HAProxy", 100), ns("nginx", 200))
+	proxies := p.figures.Add(peersTable)
+	proxies.Row(tlsGet, ns("gateway", 102), ns("HAProxy", 100), ns("nginx", 200))
+	proxies.Row("any loss", ns("gateway", 300), ns("HAProxy", 400), ns("nginx", 200))
+	proxies.Row("any win", ns("gateway", 100), ns("HAProxy", 400), ns("nginx", 200))
+	p.figures.Add("changes").Row("a rate", report.Figure{Name: "Doorward", Unit: report.PerSecond, Value: 1},
+		report.Figure{Name: "etcd", Unit: report.PerSecond, Value: 3}, report.Figure{Name: "÷ etcd", Unit: report.Ratio, Value: 0.4})
 	p.figures.Add("failover").Row(leaderKilled, ns("p50", 600e6))
 	write := p.figures.Add("write")
 	write.Row("Doorward API, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 2000})
@@ -22,18 +27,20 @@ func TestTheFirstScreenShowsWinsAndLosses(t *testing.T) {
 	write.Row("etcd, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 4000})
 	table := p.summary()
 	for _, want := range []string{
-		"| policy decision, 1,000 statements | 1 | 120 ns | OPA | 30 µs | 250× better |",
-		"TLS download | 2 | 102 ns | HAProxy | 100 ns | level |",
-		"1 GiB, download without TLS | 2 | | | | not measured: nginx is not installed |",
-		"| whole stack, GET of 4 KiB | 32 | | | | not measured |",
-		"| whole stack without syncs, GET of 4 KiB | 1 | | | | not measured |",
-		"| gateway, GET of 4 KiB with TLS and the access log | 16 | | | | not measured |",
-		"until the next write | 1 | 600 ms | | | not compared: no etcd |",
-		"| unauthenticated writes over HTTP | 128 | 6,000/s | etcd, unauthenticated puts | 4,000/s | 1.5× better |",
-		"| IAM API changes | 128 | 2,000/s | etcd, unauthenticated puts | 4,000/s | **2.0× worse** |",
+		"| policy decision, statements: 1000 | OPA | 250× better |",
+		tlsGet + " | HAProxy | level |",
+		"| gateway: any loss | nginx | **1.5× worse** |",
+		"| three nodes: a rate | etcd | **2.5× worse** |",
+		tlsPutUnsigned + " | | not measured: nginx is not installed |",
+		"| built-in server, 32 clients: GET of 4 KiB | | not measured |",
+		"until the next write | | not measured: no etcd |",
+		"| three nodes: Doorward API, 128 writers | etcd | **2.0× worse** |",
 	} {
 		if !strings.Contains(table, want+"\n") {
 			t.Errorf("no row ends with %q in\n%s", want, table)
 		}
+	}
+	if strings.Contains(table, "any win") || strings.Contains(table, "over HTTP") {
+		t.Errorf("the table has a win that is no headline:\n%s", table)
 	}
 }
