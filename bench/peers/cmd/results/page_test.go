@@ -23,7 +23,7 @@ func TestAFailingPartLosesNoOtherFigures(t *testing.T) {
 		{"flood", func(p *page) error { addRate(p, "flood", 1002); panic("a bug") }},
 		{"overload", func(p *page) error { addRate(p, "overload", math.NaN()); addRate(p, "overload/auth", 1003); return nil }},
 		{"authz", func(p *page) error {
-			addRate(p, "authz", 1004)
+			addRate(p, "large", 1004)
 			p.addCurves("throughput", []report.Curve{{Name: "Doorward", Points: [][2]float64{{1, 1}, {10, 5}}}})
 			return nil
 		}},
