@@ -30,7 +30,7 @@ var invalid = map[string]struct {
 	code     iam.Code
 }{
 	"no document":           {nil, malformedXML},
-	"another root":          {[]byte("<CORSConfiguration/>"), malformedXML},
+	"another root":          {[]byte("<CORSConfiguration><Rule>" + enabled + oneDay + "</Rule></CORSConfiguration>"), malformedXML},
 	"no rule":               {[]byte("<LifecycleConfiguration/>"), malformedXML},
 	"too large":             {configuration(enabled + oneDay + strings.Repeat(" ", MaxBytes)), "MaxMessageLengthExceeded"},
 	"a lowercase status":    {configuration("<Status>enabled</Status>" + oneDay), malformedXML},
