@@ -55,7 +55,7 @@ func TestAFailingPartLosesNoOtherFigures(t *testing.T) {
 }
 
 func TestThePageIsWrittenFromTheCommittedMeasurements(t *testing.T) {
-	const maxWords = 2900
+	const maxWords = 3000
 	pictures := t.TempDir()
 	plots, _ := filepath.Glob("../../../*.svg")
 	for _, plot := range plots {

@@ -111,8 +111,8 @@ func listComparisons(p *page) []comparison {
 	}
 	for _, row := range cmp.Or(p.figures.Find("write"), &report.Table{}).Rows {
 		door, writers, _ := strings.Cut(row.Name, ", ")
-		if !strings.HasPrefix(door, "Doorward") || writers != "1 writers" && writers != "128 writers" {
-			continue // the page has only these rows
+		if !strings.HasPrefix(door, "Doorward") {
+			continue
 		}
 		for _, name := range etcds {
 			c := compareRows("three nodes: "+label(row.Name), "write", "rate", row.Name, name+", "+writers, name)

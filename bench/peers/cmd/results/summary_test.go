@@ -25,6 +25,8 @@ func TestTheFirstScreenShowsWinsAndLosses(t *testing.T) {
 	write.Row("Doorward API, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 2000})
 	write.Row("Doorward over HTTP, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 6000})
 	write.Row("etcd, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 4000})
+	write.Row("Doorward API, 1024 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 2000})
+	write.Row("etcd, 1024 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 6000})
 	table := p.summary()
 	for _, want := range []string{
 		"| policy decision, statements: 1000 | OPA | 250× better |",
@@ -35,6 +37,7 @@ func TestTheFirstScreenShowsWinsAndLosses(t *testing.T) {
 		"| built-in server, 32 clients: GET of 4 KiB | | not measured |",
 		"until the next write | | not measured: no etcd |",
 		"| three nodes: Doorward API, 128 writers | etcd | **2.0× worse** |",
+		"| three nodes: Doorward API, 1024 writers | etcd | **3.0× worse** |",
 	} {
 		if !strings.Contains(table, want+"\n") {
 			t.Errorf("no row ends with %q in\n%s", want, table)
