@@ -20,7 +20,7 @@ import (
 )
 
 // release is the folder into which `make latest-release` builds, and releaseName its version.
-const release, releaseName = "f8a1b658", "0.22"
+const release, releaseName = "89ab8c4f", "0.23"
 
 // changeDoors are the operations of one product, in the order of changeRows.
 type changeDoors struct {
