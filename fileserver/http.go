@@ -20,9 +20,6 @@ const (
 	drainTimeout   = 10 * time.Second
 )
 
-// serverName is how a gateway of 0.22 recognizes the private mode. Later gateways use [lengthHeader].
-var serverName = []string{"VERSITYGW"}
-
 // httpHandler verifies the signatures of requests from the network, and writes the responses of a [Handler].
 type httpHandler struct {
 	*Handler
@@ -46,7 +43,6 @@ func (h *httpHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		header[name] = values
 	}
-	header["Server"] = serverName
 	w.WriteHeader(response.StatusCode)
 	if response.Body != http.NoBody && sendBody(w, r, response) != nil {
 		panic(http.ErrAbortHandler) // the client must see that the body is incomplete

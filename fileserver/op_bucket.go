@@ -11,12 +11,8 @@ import (
 	"github.com/doorward/doorward/internal/lifecycle"
 )
 
-// These headers are in each response to ListBuckets. The gateway recognizes this server by lengthHeader. That of 0.22 also needs
-// twinsHeader, which declares that the server never takes the key a for a/, or the reverse.
-const (
-	lengthHeader = "X-Doorward-Verifies-Length"
-	twinsHeader  = "X-Doorward-Distinguishes-Folders"
-)
+// lengthHeader is in each response to ListBuckets. The gateway recognizes this server by it.
+const lengthHeader = "X-Doorward-Verifies-Length"
 
 const (
 	regionHeader = "X-Amz-Bucket-Region"
@@ -26,7 +22,6 @@ const (
 // listBuckets responds to the gateway's poll with findings and no buckets, because reading those could hang.
 func (x *exchange) listBuckets() error {
 	x.set(lengthHeader, "true")
-	x.set(twinsHeader, "true")
 	if x.files.Versioning() != nil {
 		x.set(lifecycle.OfferedHeader, "true")
 	}
@@ -92,7 +87,7 @@ func (x *exchange) createBucket() error {
 	if !x.hasPrivateACL() {
 		return fault.BadRequest("InvalidBucketAclWithObjectOwnership", noACLs)
 	}
-	bucket := call.Bucket{Owner: x.config.AccessKey, HasLock: strings.EqualFold(x.get("X-Amz-Bucket-Object-Lock-Enabled"), "true")}
+	bucket := call.Bucket{HasLock: strings.EqualFold(x.get("X-Amz-Bucket-Object-Lock-Enabled"), "true")}
 	if bucket.HasLock && x.files.Versioning() == nil {
 		return fault.ErrNoVersioning
 	}

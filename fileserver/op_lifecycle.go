@@ -16,7 +16,7 @@ const (
 
 var (
 	errNoLifecycle       = fault.NotImplemented("A shared file system has no lifecycle rules.")
-	errUnauthorizedRules = fault.NotImplemented("This S3 server accepts lifecycle rules only from a gateway that checks their permissions. Use a gateway of 0.23 or later.")
+	errUnauthorizedRules = fault.NotImplemented("This S3 server accepts lifecycle rules only from a gateway that checks their permissions.")
 )
 
 func (x *exchange) getLifecycle() error {

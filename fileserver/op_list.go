@@ -146,10 +146,6 @@ func (x *exchange) listObjectsV2() error {
 	return x.write(l.document)
 }
 
-// markersHeader declares that delete markers have the time of the deletion. Those of versitygw, whose [serverName] this server
-// sends, do not, so `doorward bucket undelete` needs the header.
-const markersHeader = "X-Doorward-Dates-Markers"
-
 func (x *exchange) listVersions() error {
 	marker := x.query.Get("key-marker")
 	p, l, err := x.readPage("ListVersionsResult", listing.Query{After: marker, IsMarker: marker != ""}, x.walkVersions)
@@ -163,7 +159,6 @@ func (x *exchange) listVersions() error {
 		l.addOptional("NextVersionIdMarker", p.NextVersion)
 	}
 	l.addEntries(p, "")
-	x.set(markersHeader, "true")
 	return x.write(l.document)
 }
 

@@ -157,9 +157,6 @@ func (s *backendServer) detect(ctx context.Context) (*dialect, error) {
 		product = detectByDenial(unsigned.Header, document)
 	}
 	d := s.newDialect(product, releaseOf(product, signed.Header.Get("Server")))
-	if d.offersRules = product == compat.BuiltIn && offersRules(signed.Header); d.offersRules {
-		d.Capabilities = d.Capabilities.WithRules()
-	}
 	d.isProvisional = s.signer.rejection.get() != nil
 	return d, nil
 }

@@ -19,8 +19,6 @@ type dialect struct {
 	checksums bool
 	// verifiesPayload: the server compares a body with its signed hash. Otherwise the gateway does.
 	verifiesPayload bool
-	// offersRules: the built-in server has reported that it applies lifecycle rules.
-	offersRules bool
 	// warning is for the gateway's status; empty if there is none.
 	warning string
 	// isProvisional: the server rejected the key during the detection, which is repeated when it accepts the key.

@@ -12,7 +12,6 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/internal/health"
-	"github.com/doorward/doorward/internal/lifecycle"
 )
 
 // With healthHeader, doorward-s3 responds to ListBuckets with its health conditions. A client cannot supply the header.
@@ -24,9 +23,6 @@ const (
 
 // lengthHeader is in the response of doorward-s3 to ListBuckets, and identifies it.
 const lengthHeader = "X-Doorward-Verifies-Length"
-
-// offersRules reports whether a response to ListBuckets is from a doorward-s3 that applies lifecycle rules.
-func offersRules(response http.Header) bool { return response.Get(lifecycle.OfferedHeader) == "true" }
 
 const (
 	findingsInterval = 10 * time.Second
@@ -82,7 +78,7 @@ func (s *backendServer) watchFileServer(ctx context.Context) {
 }
 
 // mayBeFileServer includes a server that is not detected yet, because the detection lists buckets, which hangs with the disk.
-// The built-in server counts as versitygw while it rejects the key, and if backend_type says so.
+// The built-in server counts as versitygw until it is detected, if backend_type says so.
 func (s *backendServer) mayBeFileServer() bool {
 	product := s.config.Type
 	if d := s.detected.Load(); d != nil {
@@ -104,9 +100,6 @@ func (s *backendServer) pollFindings(ctx context.Context) (isSilent bool) {
 		previous.space = diskSpace{}
 		s.reported.Store(&previous)
 		return false
-	}
-	if d := s.detected.Load(); d != nil && d.Product == compat.BuiltIn && d.offersRules != offersRules(response) { // another release has started
-		s.detected.CompareAndSwap(d, nil)
 	}
 	findings := response.Get(findingsHeader)
 	s.reported.Store(&fileServerReport{

@@ -94,8 +94,8 @@ func (x *exchange) mayRejectKey(asked *http.Request, response *http.Response) bo
 	switch response.StatusCode {
 	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden:
 		return x.backend.fileSystemDenial(response.Header) == ""
-	case http.StatusNotFound: // the status of versitygw, and of doorward-s3 0.22, for an unknown key
-		return asked.Method != http.MethodHead && x.server != nil && (x.server.Product == compat.Versitygw || x.server.Product == compat.BuiltIn)
+	case http.StatusNotFound: // the status of versitygw for an unknown key
+		return asked.Method != http.MethodHead && x.server != nil && x.server.Product == compat.Versitygw
 	}
 	return false
 }

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 
 	"github.com/doorward/doorward/authz/sigv4"
@@ -23,23 +22,18 @@ func ruleFor(prefix, actions string) string {
 	return "<Rule><Status>Enabled</Status><Filter><Prefix>" + prefix + "</Prefix></Filter>" + actions + "</Rule>"
 }
 
-// ruleServer responds as the built-in server does, and reports lifecycle rules while offers is set.
+// ruleServer responds as the built-in server does.
 type ruleServer struct {
 	server
-	offers atomic.Bool
-	gate   *Gateway
-	url    string
+	gate *Gateway
+	url  string
 }
 
 func startRuleServer(t *testing.T, change ...func(*Config)) *ruleServer {
 	t.Helper()
 	s := new(ruleServer)
-	s.offers.Store(true)
 	s.answer = func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set(lengthHeader, "true")
-		if s.offers.Load() {
-			w.Header().Set(lifecycle.OfferedHeader, "true")
-		}
 	}
 	f := newFront(t, &s.server, change...)
 	s.gate = f.Config.Handler.(*Gateway)
@@ -126,20 +120,6 @@ func TestRulesAreDeletedWithoutPermissionsOnObjects(t *testing.T) {
 	settle(t)
 	if status, text := send(t, request(t, who, "DELETE", startRuleServer(t).url, "/lab?lifecycle", sigv4.HexBody(nil), nil)); status != 200 {
 		t.Errorf("got %d %s", status, text)
-	}
-}
-
-func TestRulesAreOfferedWhileTheServerReportsThem(t *testing.T) {
-	t.Parallel()
-	who := user(t, "rule-upgrader", everything)
-	settle(t)
-	s := startRuleServer(t)
-	for _, offers := range []bool{false, true, false} {
-		s.offers.Store(offers)
-		s.gate.first.pollFindings(t.Context())
-		if status, text := s.putRules(t, who, ruleFor("", expireObjects)); (status == 200) != offers || (status == 501) == offers {
-			t.Errorf("offered: %v: got %d %s", offers, status, text)
-		}
 	}
 }
 

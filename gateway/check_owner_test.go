@@ -1,16 +1,12 @@
 package gateway
 
 import (
-	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/sidecar"
-	"github.com/doorward/doorward/sidecar/protocol"
 )
 
 // TestABucketHasTheOwnerThatTheClientExpects has a bucket of a tenant, who shares it, and one
@@ -75,31 +71,6 @@ func TestABucketHasTheOwnerThatTheClientExpects(t *testing.T) {
 				if got.header[s3.ExpectedOwner] != nil || got.header[s3.ExpectedSourceOwner] != nil || strings.Contains(strings.ToLower(got.target), "owner") {
 					t.Errorf("%s, %s: the server hears of it: %+v", row.name, way, got)
 				}
-			}
-		}
-	}
-}
-
-// ignoresOwners is a sidecar that compares no owners for a gateway, like that of release 0.22.
-type ignoresOwners struct{ Sidecar }
-
-func (s ignoresOwners) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d *sidecar.Decision, each func(*sidecar.Decision)) {
-	without := *q
-	without.Headers = slices.DeleteFunc(slices.Clone(q.Headers), func(h protocol.Pair) bool { return strings.HasSuffix(strings.ToLower(h.Name), "-owner") })
-	s.Sidecar.AuthorizeObjects(ctx, &without, d, each)
-}
-
-func TestTheGatewayComparesOwnersIfItsSidecarDoesNot(t *testing.T) {
-	t.Parallel()
-	caller := user(t, "beside-an-older-sidecar", everything)
-	s := &shelf{buckets: map[string]bool{"unrecorded": true}}
-	address := front(t, &server{answer: s.answer}, func(c *Config) { c.Sidecar = ignoresOwners{c.Sidecar} })
-	for _, header := range []string{s3.ExpectedOwner, s3.ExpectedSourceOwner} {
-		for owner, want := range map[string]int{"000000000000": 200, "999999999999": 403} {
-			r := request(t, caller, "PUT", address, "/unrecorded/b", sigv4.HexBody(nil), nil, "X-Amz-Copy-Source", "unrecorded/a", "X-Amz-Tagging-Directive", "REPLACE")
-			r.Header.Set(header, owner)
-			if status, text := send(t, r); status != want {
-				t.Errorf("%s: %s: %d %s, want %d", header, owner, status, text, want)
 			}
 		}
 	}

@@ -47,8 +47,5 @@ func (x *exchange) checkTargetBuckets() error {
 		}
 		folders = append(folders, protocol.Folder{Action: s3.PutObject.Name(), Bucket: name})
 	}
-	if err := x.authorizeFolders(folders); err != errFoldersUnsupported { // with an older sidecar, a Deny on a folder does not count
-		return err
-	}
-	return nil
+	return x.authorizeFolders(folders)
 }

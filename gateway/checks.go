@@ -16,7 +16,6 @@ var checks = []func(*exchange) error{
 	// Would the server do exactly what the request asks?
 	(*exchange).checkBackendSupport,
 	(*exchange).checkOwnerRecorded,
-	(*exchange).checkBucketOwner,
 	(*exchange).checkACL,
 	func(x *exchange) error { return x.guard.CheckBucket(&x.backend.existingBuckets, x.began) },
 

@@ -1,7 +1,6 @@
 package backend
 
 import (
-	"cmp"
 	"encoding/json"
 	"slices"
 	"time"
@@ -49,15 +48,11 @@ func PrepareBucket(c *call.Call, in *v1.NewPreparation) (*v1.Preparation, error)
 	if in.Rules || !slices.Contains([]string{v1.DiffersFolder, v1.DiffersTags, v1.DiffersLocks}, in.Protection) || len(in.Keys) > v1.MaxProtectedKeys {
 		return nil, iam.Errorf(iam.InvalidInput, "Specify the protection folder, tags or locks, at most %d keys, and no rules.", v1.MaxProtectedKeys)
 	}
-	task := v1.GatewayTask{Protect: &v1.ProtectionCopy{Move: move, Protection: in.Protection, Keys: in.Keys}}
-	if in.Protection == v1.DiffersFolder {
-		task = v1.GatewayTask{Folders: task.Protect}
-	}
-	result, err := runTask(c, task)
+	result, err := runTask(c, v1.GatewayTask{Protect: &v1.ProtectionCopy{Move: move, Protection: in.Protection, Keys: in.Keys}})
 	if err != nil {
 		return nil, err
 	}
-	preparation.Failed = append(preparation.Failed, cmp.Or(result.Protect, result.Folders).Failed...)
+	preparation.Failed = append(preparation.Failed, result.Protect.Failed...)
 	return preparation, nil
 }
 
@@ -78,8 +73,7 @@ func runTask(c *call.Call, task v1.GatewayTask) (none v1.GatewayTask, err error)
 			case err != nil:
 			case result.Error != "":
 				return none, iam.Errorf(v1.MoveFailed, "%s", result.Error)
-			case task.Compare != nil && result.Compare != nil, task.Prepare != nil && result.Prepare != nil, task.Protect != nil && result.Protect != nil,
-				task.Folders != nil && result.Folders != nil:
+			case task.Compare != nil && result.Compare != nil, task.Prepare != nil && result.Prepare != nil, task.Protect != nil && result.Protect != nil:
 				return result, nil
 			}
 		}

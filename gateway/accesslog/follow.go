@@ -103,9 +103,6 @@ func (p *poll) readWriters(ctx context.Context, now time.Time) error {
 			p.running[writer] = s.StoredBelow
 			gap = s.gap(now)
 		}
-		if gap.Reason == v1.GapPending && s.StoredBelow == 0 {
-			gap.Reason = v1.GapUnnumbered
-		}
 		own := p.at.progressOf(writer)
 		if gap.Reason != own.Gap && gap.Reason != v1.GapPending && !(p.isFirst && gap.Reason == v1.GapCrashed) {
 			p.gaps = append(p.gaps, gap)

@@ -222,12 +222,6 @@ func TestAFollowerGetsEachGapOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if err := a.putJSON(t.Context(), statusKey("OLDERGATEWAYXXXX"), status{StoredTo: w.pass(0), Due: w.pass(0).Add(time.Hour)}); err != nil {
-		t.Fatal(err)
-	}
-	f.want(a, "an older gateway", v1.GapUnnumbered)
-	delete(w.objects, statusKey("OLDERGATEWAYXXXX"))
-	f.want(a, "after it has stopped", "")
 	older := &batch{partition: partition{account: physics, kind: v1.EventWrite}, id: newID(), oldest: w.pass(time.Second), newest: w.pass(0)}
 	w.objects[older.objectKey("old")], w.objects[stoppedPrefix+"OLDERGATEWAYYYYY.json"] = nil, []byte("{}")
 	f.want(a, "an older gateway that ran between two polls", v1.GapUnnumbered)

@@ -124,7 +124,7 @@ var backends = map[Product][]support{
 		allLocks, allRuleLimits, allRuleTags, allSSEC, allSSES3,
 	},
 	BuiltIn: {
-		corsOperations, lockOperations, ownershipOperations, tagOperations, versioningOperations,
+		corsOperations, lifecycleOperations, lockOperations, ownershipOperations, tagOperations, versioningOperations,
 		routes(s3.OpGetBucketAcl, s3.OpPutBucketAcl, s3.OpGetBucketPolicy, s3.OpGetBucketPolicyStatus, s3.OpDeleteBucketPolicy),
 		routes(s3.OpGetBucketWebsite, s3.OpDeleteBucketWebsite, s3.OpGetObjectAttributes),
 		honors(Preconditions, s3.OpPutObject, s3.OpCompleteMultipartUpload, s3.OpDeleteObject), allBucketTags, allLocks, allSizeAndTime, allTags,

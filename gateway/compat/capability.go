@@ -79,12 +79,6 @@ func (c Set) With(server Product, release int) Set {
 	return c
 }
 
-// WithRules returns the set together with the operations on lifecycle rules.
-func (c Set) WithRules() Set {
-	c.add(0, lifecycleOperations)
-	return c
-}
-
 // Union returns the features of both sets.
 func (c Set) Union(other *Set) Set {
 	for operation := range c {

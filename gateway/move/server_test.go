@@ -58,9 +58,6 @@ func newServer(objects map[string]stored) *server {
 
 func (s *server) bucket(name string) *Bucket {
 	b := s.product.Behavior(0)
-	if s.product == compat.BuiltIn {
-		b.Supports = b.Supports.WithRules()
-	}
 	return &Bucket{Server: name, Region: "us-east-1", Send: s.send, Dialect: &confine.Dialect{Product: s.product, ExactKeys: b.ExactKeys, Hazards: b.Hazards & compat.StoresFoldersAsObjects, Capabilities: b.Supports}}
 }
 

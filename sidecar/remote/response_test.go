@@ -57,14 +57,3 @@ func TestANodeThatCannotConfirmIsLeftIfThereIsAnother(t *testing.T) {
 		})
 	}
 }
-
-// A node of release 0.21 demands attestations only while each of its sidecars has sent this query.
-func TestASidecarSignalsThatItAttestsRequests(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		f := newFollower(t, "a")
-		f.config.ActionsUsed = func(int) []iam.ActionUse { return nil }
-		if query := hear[wire.AskKey](f.subscribe(t)); query.Scope.Service != wire.Witness {
-			t.Errorf("the first query is %+v", query)
-		}
-	})
-}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
-	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/textfile"
 )
@@ -49,8 +48,6 @@ func (a *app) followActivity(ctx context.Context, gateway *client.Client, query 
 			if err := f.printPage(&page); err != nil {
 				return err
 			}
-		case errors.Is(err, &client.Error{Code: iam.InvalidQueryParameter}):
-			return withHint(err, "Upgrade the gateway: --follow needs release 0.23.")
 		case !f.hasBegun || !isDown && !errors.Is(err, client.ErrNoGateway):
 			return explainGatewayError(err)
 		case !wasDown:

@@ -109,9 +109,6 @@ func (a *app) compareBucket(ctx context.Context, c *client.Client, m *bucketMove
 	defer bar.end()
 	bar.add(0)
 	err := c.CompareBucket(ctx, m.gateway, m.bucket, m.target, func(page *v1.Comparison) error {
-		if !slices.Equal(page.Protections, protections) {
-			return errors.New("the node or the gateway cannot compare tags and locks: upgrade it")
-		}
 		summary.add(page)
 		bar.add(page.Objects)
 		return each(page)

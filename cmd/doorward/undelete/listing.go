@@ -84,7 +84,8 @@ func (l *listing) readPage(ctx context.Context) (map[string][]version, error) {
 	if err != nil {
 		return nil, err
 	}
-	if header.Get("Server") == "VERSITYGW" && header.Get("X-Doorward-Dates-Markers") == "" { // the built-in server sends both
+	// Until the floor is 21: the built-in server of 0.23 calls itself versitygw, and differs only by the second header.
+	if header.Get("Server") == "VERSITYGW" && header.Get("X-Doorward-Dates-Markers") == "" {
 		return nil, ErrUndatedMarkers
 	}
 	page, all, err := s3list.ReadVersions(body)

@@ -49,7 +49,6 @@ func IsBucketName(name string) bool {
 
 // Bucket describes a new bucket.
 type Bucket struct {
-	Owner    string // the server's access key
 	Settings map[Setting][]byte
 	HasLock  bool
 }
