@@ -49,8 +49,8 @@ var (
 	ErrLevel = errors.New("cluster: not every node supports this command yet; upgrade them all (doorward cluster status)")
 
 	// ErrTooOld: the store is below iam.MinimumLevel, and the leader has not raised it. Nothing happened.
-	ErrTooOld = fmt.Errorf("cluster: the data is from a build before the previous release, and cannot be upgraded while a node runs such a build; "+
-		"stop or upgrade those nodes (doorward cluster status); %w", iam.ErrUnchanged)
+	ErrTooOld = fmt.Errorf("cluster: the cluster version is below that of the previous release; upgrade the hosts that delay it "+
+		"(doorward status, at the leader), or transfer the leadership to this node (doorward cluster transfer); %w", iam.ErrUnchanged)
 
 	// ErrNotInitialized: the node belongs to no cluster yet; run init or join.
 	ErrNotInitialized = errors.New("cluster: node is not initialised (run doorward init or doorward join)")

@@ -9,6 +9,7 @@ import (
 	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/health"
 )
 
@@ -67,7 +68,7 @@ func (c *checker) checkEachHost() {
 			c.raiseAt(health.Host, f.Named(s.Name))
 		}
 		if s.DelaysRaise {
-			c.raise(health.HostDelaysUpgrade.New("it delays cluster version %d, because its version is %s", iam.PersonLevel, cmp.Or(s.Version, "unknown")).Named(s.Name))
+			c.raise(health.HostDelaysUpgrade.New("it delays cluster version %d, because its version is %s", wire.FeatureLevel, cmp.Or(s.Version, "unknown")).Named(s.Name))
 		}
 	}
 	for _, e := range c.enrolled {

@@ -56,6 +56,10 @@ func TestAnArchivedClusterOpens(t *testing.T) {
 
 // openArchive returns the stopped store of an archive, and the state that the release returned.
 func openArchive(t *testing.T, file string) (*filled, *state.View) {
+	return openArchiveWith(t, binary(t, "doorward"), file)
+}
+
+func openArchiveWith(t *testing.T, program, file string) (*filled, *state.View) {
 	dir, err := os.MkdirTemp("", "archive") // short, for the sockets in it
 	s := &filled{t: t, dir: dir}
 	s.must(err)
@@ -63,7 +67,7 @@ func openArchive(t *testing.T, file string) (*filled, *state.View) {
 	stage.Unpack(t, file, dir)
 	before, err := wire.ReadSnapshot(bytes.NewReader(s.readFile("snapshot")), state.InTurn)
 	s.must(err)
-	s.Fleet, err = stage.Resume(stage.Config{Doorward: binary(t, "doorward"), Dir: dir})
+	s.Fleet, err = stage.Resume(stage.Config{Doorward: program, Dir: dir})
 	s.must(err)
 	t.Cleanup(s.close)
 	s.AccessKey, s.SecretKey, _ = strings.Cut(string(s.readFile("access.key")), ":")

@@ -26,8 +26,8 @@ import (
 	"github.com/doorward/doorward/internal/tier"
 )
 
-// TestAnUpgradeUnderLoadFailsNoRequest follows the manual with three nodes and two gateways. The store has a person who inherits a Deny
-// at the new cluster version, so raising that version too early would cut off the gateways.
+// TestAnUpgradeUnderLoadFailsNoRequest follows the manual with three nodes and two gateways. Each gateway delays the new cluster
+// version until it is upgraded. The store has a person who inherits a Deny, which must apply throughout.
 func TestAnUpgradeUnderLoadFailsNoRequest(t *testing.T) {
 	tier.Long(t, tier.Fleet)
 	release, now := releases.Doorward(t), binary(t, "doorward")
@@ -64,6 +64,12 @@ func TestAnUpgradeUnderLoadFailsNoRequest(t *testing.T) {
 		})
 	}
 
+	checkDenied := func(g *installedGateway) error {
+		if err := put(g, "secrets"); code(err) != "AccessDenied" {
+			return fmt.Errorf("%s does not apply the inherited Deny: %w", g.name, err)
+		}
+		return nil
+	}
 	for node := range 3 {
 		s.must(s.ReplaceNode(ctx, node, now))
 		s.run("cluster", "wait", "--voters", "3")
@@ -71,7 +77,7 @@ func TestAnUpgradeUnderLoadFailsNoRequest(t *testing.T) {
 	for _, g := range gateways {
 		until(t, func() error { return s.checkDelayedBy(g.name) })
 		s.must(s.checkLevel(iam.MinimumLevel))
-		s.must(put(g, "secrets"))
+		s.must(checkDenied(g))
 		g.install(now)
 		if out, err := exec.CommandContext(ctx, g.program, append(g.args, "--reload", fmt.Sprint(g.ID()))...).CombinedOutput(); err != nil {
 			t.Fatalf("reload %s: %v: %s", g.name, err, out)
@@ -79,12 +85,7 @@ func TestAnUpgradeUnderLoadFailsNoRequest(t *testing.T) {
 	}
 	until(t, func() error { return s.checkLevel(wire.FeatureLevel) })
 	for _, g := range gateways {
-		until(t, func() error {
-			if err := put(g, "secrets"); code(err) != "AccessDenied" {
-				return fmt.Errorf("%s does not apply the inherited Deny: %w", g.name, err)
-			}
-			return nil
-		})
+		s.must(checkDenied(g))
 		s.must(put(g, "pics"))
 	}
 	t.Logf("%d requests during the upgrade", requests.Load())
@@ -109,7 +110,7 @@ func (s *filled) checkDelayedBy(host string) error {
 	status.Env = append(os.Environ(), "AWS_ACCESS_KEY_ID="+s.AccessKey, "AWS_SECRET_ACCESS_KEY="+s.SecretKey)
 	out, err := status.CombinedOutput()
 	for line := range strings.Lines(string(out)) {
-		if strings.Contains(line, host) && strings.Contains(line, "delays cluster version") {
+		if strings.Contains(line, host) && strings.Contains(line, fmt.Sprint("delays cluster version ", wire.FeatureLevel)) {
 			return nil
 		}
 	}

@@ -74,7 +74,8 @@ var (
 		Code: "data_not_upgraded", Component: Cluster, Severity: Outage, Readiness: Stops, QuotesError: true,
 		Title:   "The store still has the cluster version of an old build",
 		Summary: "Changes, sign-ins and backups fail at the nodes of this release.",
-		Remedy:  "Upgrade or stop every node that runs a build before the previous release.",
+		Remedy: "Upgrade the hosts that delay the cluster version, which the leader's status names. If these are only sidecars, gateways or " +
+			"stopped nodes, you can instead transfer the leadership to a node of this release. Nodes can then reject those hosts.",
 		Command: "doorward cluster status",
 	})
 	VoteSettingIgnored = declare(Condition{

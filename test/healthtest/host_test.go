@@ -12,6 +12,7 @@ import (
 	"github.com/doorward/doorward/embed"
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/health"
 	"github.com/doorward/doorward/sidecar/client"
 )
@@ -42,21 +43,21 @@ var hostRows = []row{{
 	want: conditions{health.HostDisconnected},
 }, {
 	name: "a gateway of unknown version is down while the node is upgraded",
-	tune: func(c *cluster.Config) { c.Level = iam.PersonLevel - 1 },
+	tune: func(c *cluster.Config) { c.Level = iam.MinimumLevel },
 	cause: func(s *site) func() {
 		old := s.newGateway("old")
 		old.start()
 		time.Sleep(10 * time.Second)
 		old.stop()
-		s.Node(0).Config().Level = iam.PersonLevel
+		s.Node(0).Config().Level = wire.FeatureLevel
 		s.restart(0)
 		return func() {
-			if level := s.Node(0).View().Level(); level >= iam.PersonLevel {
+			if level := s.Node(0).View().Level(); level >= wire.FeatureLevel {
 				s.t.Errorf("the cluster version is already %d", level)
 			}
 			old.start()
 			s.await("the cluster version increases", time.Minute, func() error {
-				if level := s.Node(0).View().Level(); level < iam.PersonLevel {
+				if level := s.Node(0).View().Level(); level < wire.FeatureLevel {
 					return fmt.Errorf("the cluster version is %d", level)
 				}
 				return nil
