@@ -60,34 +60,62 @@ func (e *escalation) byHand(before, after *state.View) []manualEffect {
 	return append(creations, others...)
 }
 
-// firstDenied tries each effect alone in the present state, and describes the first that the caller is not allowed to make. A call
-// that fails for the root user in the same way, because it needs an earlier one, was not denied.
+// firstDenied describes the first effect that the caller is not allowed to make. It tries each effect alone in the present state, and
+// a denied one again after the caller has made the others: a trust that is narrowed first can allow a policy to be attached.
 func (e *escalation) firstDenied(by credentials, effects []manualEffect) string {
-	try := func(by credentials, in iam.AccountID, asked []string) answer {
-		e.sent = nil
-		if who, _ := authz.Resolve(e.store.View(), iam.AccessKeyID(by.id)); who.Principal.Account != in {
-			e.sent = http.Header{call.AccountHeader: {string(in)}}
+	var denied []int
+	for i, effect := range effects {
+		if e.describeDenial(by, effect) != "" {
+			denied = append(denied, i)
+		} else if effect.creates {
+			e.makeEffect(e.root, effect)
 		}
-		return e.sendAs(actor{credentials: by}, asked)
 	}
-	for _, effect := range effects {
-		rollBack, fault := e.checkpoint(), ""
-		isAllowed := slices.ContainsFunc(effect.ways, func(asked []string) bool {
-			defer rollBack()
-			a := try(by, effect.account, asked)
-			fault += fmt.Sprintf("\n%q: %d %s", asked, a.status, a.message)
-			return a.status == 200 || a.status != 403 && !effect.private && a.code == try(e.root, effect.account, asked).code
-		})
-		if !isAllowed {
-			return fault
+	for _, i := range denied {
+		rollBack := e.checkpoint()
+		for _, other := range slices.Concat(effects[:i], effects[i+1:]) {
+			e.makeEffect(by, other)
 		}
-		for _, way := range effect.ways {
-			if !effect.creates || try(e.root, effect.account, way).status == 200 {
-				break
-			}
+		fault := e.describeDenial(by, effects[i])
+		rollBack()
+		if fault != "" {
+			return fault
 		}
 	}
 	return ""
+}
+
+// describeDenial returns "" if the caller is allowed to make an effect, and changes nothing. A call that fails for the root user in
+// the same way, because it needs an earlier one, was not denied.
+func (e *escalation) describeDenial(by credentials, effect manualEffect) (fault string) {
+	rollBack := e.checkpoint()
+	for _, asked := range effect.ways {
+		a := e.sendIn(by, effect.account, asked)
+		isAllowed := a.status == 200 || a.status != 403 && !effect.private && a.code == e.sendIn(e.root, effect.account, asked).code
+		rollBack()
+		if isAllowed {
+			return ""
+		}
+		fault += fmt.Sprintf("\n%q: %d %s", asked, a.status, a.message)
+	}
+	return fault
+}
+
+// makeEffect sends the calls of an effect until one succeeds.
+func (e *escalation) makeEffect(by credentials, effect manualEffect) {
+	for _, asked := range effect.ways {
+		if e.sendIn(by, effect.account, asked).status == 200 {
+			return
+		}
+	}
+}
+
+func (e *escalation) sendIn(by credentials, in iam.AccountID, asked []string) answer {
+	e.sent = nil
+	if who, ok := authz.Resolve(e.store.View(), iam.AccessKeyID(by.id)); ok && who.Principal.Account != in {
+		e.sent = http.Header{call.AccountHeader: {string(in)}}
+	}
+	return e.sendAs(actor{credentials: by}, asked)
 }
 
 // permissionsOf returns the permissions that the calls of some effects need.
