@@ -56,7 +56,7 @@ func (g *Gateway) runTask(ctx context.Context, text string) string {
 		err = g.prepareBucket(ctx, task.Prepare)
 	case task.Protect != nil:
 		err = g.copyProtections(ctx, task.Protect)
-	case task.Folders != nil: // Until the floor is 21: see the field
+	case task.Folders != nil: // Until the floor is 21: a node of 0.23 sends it
 		err = g.copyProtections(ctx, task.Folders)
 	default:
 		err = errors.New("the gateway does not support this task: upgrade it")
