@@ -83,30 +83,13 @@ func TestSessionsStayWithTheirSecret(t *testing.T) {
 	}
 }
 
-func TestARaiseDuringACallRevokesNoSession(t *testing.T) {
-	t.Parallel()
-	for _, name := range []string{"the same secret", "a rename", "DeleteAccessKey"} {
-		t.Run(name, func(t *testing.T) {
-			w := newSecretWorld(t, iam.SecretIndexLevel-1)
-			w.store.gate = func() {
-				w.store.gate = nil
-				w.propose(iam.RaiseLevel{Level: iam.SecretIndexLevel})
-			}
-			keepingCalls[name](w)
-			w.wantSessions(true, w.ofPassword, w.ofGenerated)
-		})
-	}
-}
-
 func TestANewSecretRevokesTheSessionsOfAnEarlierLevel(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint16{iam.SecretIndexLevel - 1, iam.SecretIndexLevel} {
-		w := newSecretWorld(t, iam.SecretIndexLevel-1)
-		w.propose(iam.RaiseLevel{Level: level})
-		ofNew := w.startSession(w.setPassword("ann", "Second-Secret-2"))
-		w.wantSessions(false, w.ofPassword)
-		w.wantSessions(true, w.ofGenerated, ofNew)
-	}
+	w := newSecretWorld(t, iam.SecretIndexLevel-1)
+	w.propose(iam.RaiseLevel{Level: iam.SecretIndexLevel})
+	ofNew := w.startSession(w.setPassword("ann", "Second-Secret-2"))
+	w.wantSessions(false, w.ofPassword)
+	w.wantSessions(true, w.ofGenerated, ofNew)
 }
 
 func TestANewEncryptionKeyRevokesNoSession(t *testing.T) {
@@ -221,17 +204,22 @@ func TestARepeatedDeletionFailsIfItCannotFinish(t *testing.T) {
 	}
 }
 
-func TestDeletingAKeyRevokesASessionWithoutAncestry(t *testing.T) {
+func TestASessionWithoutAHolderIsRevoked(t *testing.T) {
 	t.Parallel()
-	w := newSecretWorld(t, iam.SecretIndexLevel-1)
-	stored, _ := w.store.View().Session(iam.AccessKeyID(w.ofGenerated.id))
-	old := *stored
-	old.Ancestry, old.Holder = nil, nil
-	w.putOldRecords(iam.Change{Session: &old})
-	w.propose(iam.RaiseLevel{Level: iam.SecretIndexLevel})
-	w.wantSessions(true, w.ofGenerated)
-	w.json(w.root, "DELETE", "/v1/access-keys/"+w.generated.id+"?UserName=ann", "")
-	w.wantSessions(false, w.ofGenerated)
+	for name, holder := range map[string]*iam.Holder{"it has none": nil, "its issuer had none": {User: "AIDAANN"}} {
+		t.Run(name, func(t *testing.T) {
+			w := newSecretWorld(t, iam.SecretIndexLevel)
+			stored, _ := w.store.View().Session(iam.AccessKeyID(w.ofGenerated.id))
+			old := *stored
+			old.Ancestry, old.Holder = nil, holder
+			w.putOldRecords(iam.Change{Session: &old})
+			if w.authenticates(w.ofGenerated) {
+				t.Error("the API accepts the session until the leader has deleted it")
+			}
+			w.wantSessions(false, w.ofGenerated)
+			w.wantSessions(true, w.ofPassword)
+		})
+	}
 }
 
 func TestARetryReturnsTheIndexOfItsFollowUpSteps(t *testing.T) {

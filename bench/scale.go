@@ -17,6 +17,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/bench/measure"
 	"github.com/doorward/doorward/bench/report"
 	"github.com/doorward/doorward/bench/workload"
@@ -426,6 +427,7 @@ func newSession(v *state.View, n int, now, expires iam.Time) ([]byte, error) {
 		Command: iam.CreateSession{Session: iam.Session{
 			Key: iam.AccessKeyID(fmt.Sprintf("ASIA%016X", uint64(n)*0x9e3779b97f4a7c15)), Secret: make(iam.Sealed, 73), Kind: iam.SessionSelf,
 			Parent: u.Ref(), ParentID: u.ID, Name: "work", Issued: now, Expires: expires,
+			Holder: new(ancestry.HolderOfUser(u)),
 		}},
 		Actor: u.ARN(), Time: now,
 	})

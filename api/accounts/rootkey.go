@@ -49,6 +49,6 @@ func ReplaceRootKey(c *call.Call) (*v1.NewRootKey, error) {
 		}
 	}
 	return answer, c.FollowUp(settle.RevokeSessions(func(v *state.View, s *iam.Session) bool {
-		return s.Issuer != "" && ancestry.HolderOf(v, s) == iam.Holder{Account: a.ID} // the root user is also the parent of LDAP sessions
+		return s.Issuer != "" && ancestry.HolderOf(s) == iam.Holder{Account: a.ID} // the root user is also the parent of LDAP sessions
 	}))
 }

@@ -85,8 +85,8 @@ func SignInID(person iam.Person, ldapName string) iam.UniqueID {
 }
 
 // SignInIDOf returns the [SignInID] of a session, or "" if the session is not a sign-in.
-func SignInIDOf(v *state.View, s *iam.Session) iam.UniqueID {
-	h := HolderOf(v, s)
+func SignInIDOf(s *iam.Session) iam.UniqueID {
+	h := HolderOf(s)
 	if s.Issuer != "" || h.User != "" || h.Person.Provider == "" && h.DN == "" {
 		return ""
 	}

@@ -1,12 +1,13 @@
 package call
 
 import (
+	"bytes"
+	"crypto/subtle"
 	"maps"
 	"slices"
 
 	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/api/settle"
-	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 )
@@ -29,12 +30,7 @@ func (c *Call) checkSecrets(checked *checkResult, after *state.View) {
 	for _, account := range slices.Sorted(maps.Keys(disabled)) {
 		checked.implied = append(checked.implied, settle.RevokeRetired(account, disabled[account]...))
 	}
-	spared := c.findSpared(after, checked.changes)
-	if c.View.Level() >= iam.SecretIndexLevel {
-		checked.spared = spared
-	} else if len(spared) > 0 { // at the next level, the command would revoke their sessions
-		checked.preconditions = append(checked.preconditions, authz.Record{Table: iam.TableLevels})
-	}
+	checked.spared = c.findSpared(after, checked.changes)
 }
 
 // findSpared returns the keys for [iam.Guarded.Spared].
@@ -48,6 +44,32 @@ func (c *Call) findSpared(after *state.View, changes []iam.Change) (ids []iam.Ac
 		}
 	}
 	return slices.Compact(ids)
+}
+
+// changedKey returns the ID of the access key or service account that a change writes or deletes, or "".
+func changedKey(change *iam.Change) iam.AccessKeyID {
+	switch {
+	case change.AccessKey != nil:
+		return change.AccessKey.ID
+	case change.ServiceAccount != nil:
+		return change.ServiceAccount.Key
+	case change.Delete != nil && change.Delete.Table == iam.TableAccessKeys:
+		return iam.AccessKeyID(change.Delete.Name)
+	}
+	return ""
+}
+
+// haveSameSecret compares the plaintext, because scripts set the same secret again on each run.
+func (c *Call) haveSameSecret(was, is *iam.AccessKey) bool {
+	if bytes.Equal(was.Secret, is.Secret) {
+		return true
+	}
+	old, err := c.Node.Secrets.OpenSecret(was.ID, was.Secret)
+	if err != nil {
+		return false
+	}
+	present, err := c.Node.Secrets.OpenSecret(is.ID, is.Secret)
+	return err == nil && subtle.ConstantTimeCompare(old, present) == 1
 }
 
 // FinishRevocations revokes the sessions that an interrupted or concurrent call has left of the account's retired secrets, and of

@@ -100,9 +100,9 @@ func (c *Caller) isUser(user iam.Ref, v *state.View) bool {
 	case !ok || user.Kind != iam.KindUser || c.Inside || user.Account != c.Account:
 		return false
 	case c.Person():
-		return u.DN != "" && (ancestry.IsSignInOf(v, s, u) || s.Entry() == "" && iam.Fold(u.Name) == iam.Fold(s.Name))
+		return u.DN != "" && (ancestry.IsSignInOf(s, u) || s.Entry() == "" && iam.Fold(u.Name) == iam.Fold(s.Name))
 	case c.SignedIn():
-		return ancestry.IsSignInOf(v, s, u)
+		return ancestry.IsSignInOf(s, u)
 	}
 	return c.Is(u.Name)
 }

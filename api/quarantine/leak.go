@@ -28,7 +28,7 @@ type leak struct {
 func newLeak(v *state.View, account iam.AccountID, id iam.AccessKeyID, since iam.Time) *leak {
 	l := &leak{Issuer: iam.Issuer{Account: account, Key: id}, since: since, suspects: map[iam.AccessKeyID]bool{}}
 	if s, ok := v.Session(id); ok && s.Parent.Account == account {
-		l.created, l.holder = s.Issued, ancestry.HolderOf(v, s)
+		l.created, l.holder = s.Issued, ancestry.HolderOf(s)
 		l.identity, _ = authz.Resolve(v, id)
 		l.addSuspects(v, max(since, s.Issued))
 	}

@@ -35,7 +35,7 @@ func (q *quarantine) describeKey(k *iam.AccessKey) credential {
 
 // describeSession assigns a session to the account of its holder, or else to the caller's account if the session is there.
 func (q *quarantine) describeSession(s *iam.Session) credential {
-	x := credential{owner: s.Parent, holder: ancestry.HolderOf(q.View, s)}
+	x := credential{owner: s.Parent, holder: ancestry.HolderOf(s)}
 	x.ID, x.Kind, x.Account, x.Issued = s.Key, v1.KindSession, s.Parent.Account, s.Issued.ISO()
 	if x.user = q.userOf(&x.holder); x.user != nil {
 		x.Account = x.user.Account

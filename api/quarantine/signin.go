@@ -48,7 +48,7 @@ func (q *quarantine) findPerson(name string) *person {
 func (q *quarantine) findUnstored(name string) *iam.User {
 	account := q.Caller.Account
 	for s := range q.View.SessionsHeldBy([]string{iam.IdentifierOfLDAPName(name)}) {
-		if h := ancestry.HolderOf(q.View, s); h.Account == account && s.Entry() != "" && strings.EqualFold(s.Name, name) {
+		if h := ancestry.HolderOf(s); h.Account == account && s.Entry() != "" && strings.EqualFold(s.Name, name) {
 			return &iam.User{Account: account, Name: s.Name, Path: entity.LDAPUserPath, DN: h.DN, UUID: h.UUID}
 		}
 	}
@@ -146,9 +146,9 @@ func (p *person) hasSignIn(id iam.AccessKeyID) bool { return p != nil && p.signI
 func (l *leak) findSignIns(v *state.View) {
 	p := l.person
 	for s := range v.SessionsWithin(l.Account, nil) {
-		h := ancestry.HolderOf(v, s)
-		switch issuers := ancestry.Of(v, s).Issuers; {
-		case len(issuers) == 0 && slices.Contains(p.ids, ancestry.SignInIDOf(v, s)):
+		h := ancestry.HolderOf(s)
+		switch issuers := ancestry.Of(s).Issuers; {
+		case len(issuers) == 0 && slices.Contains(p.ids, ancestry.SignInIDOf(s)):
 			p.signIns[s.Key] = true
 		case len(issuers) > 0 && h.User == "" && ancestry.BelongsTo(&h, p.users[0]):
 			p.signIns[issuers[0].Key] = true

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/cluster/feed"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
@@ -187,7 +188,7 @@ func (p *Population) identity(i int, now time.Time) []iam.Change {
 	if p.isSession(i) {
 		return []iam.Change{{User: u}, {Session: &iam.Session{
 			Key: id, Secret: sealed, Kind: iam.SessionSelf, Parent: u.Ref(), ParentID: u.ID, Name: "work",
-			Issued: p.born, Expires: iam.At(now.Add(7 * 24 * time.Hour)),
+			Issued: p.born, Expires: iam.At(now.Add(7 * 24 * time.Hour)), Holder: new(ancestry.HolderOfUser(u)),
 		}}}
 	}
 	return []iam.Change{{User: u}, {AccessKey: &iam.AccessKey{ID: id, Owner: u.Ref(), Secret: sealed, Status: iam.Active, Created: p.born}}}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/cluster/feed"
 	"github.com/doorward/doorward/iam"
 )
@@ -113,7 +114,7 @@ func (s *Site) newUser(n int, now time.Time) []iam.Change {
 	}
 	return append(changes, iam.Change{Session: &iam.Session{
 		Key: s.Key(2*n + 1), Kind: iam.SessionSelf, Parent: u.Ref(), ParentID: u.ID, Name: "job", Issued: s.born, Expires: iam.At(now.Add(12 * time.Hour)),
-		Policies: []string{grantFolder(s.groups[n][0], fmt.Sprint("data/table-", n))},
+		Policies: []string{grantFolder(s.groups[n][0], fmt.Sprint("data/table-", n))}, Holder: new(ancestry.HolderOfUser(u)),
 	}})
 }
 
