@@ -202,7 +202,7 @@ func TestAnLDAPUsersGrantBelongsToThatEntryAlone(t *testing.T) {
 	early := sessionOf(d.login("alice"))
 	stored, _ := d.store.View().Session(iam.AccessKeyID(early.id))
 	old := *stored
-	old.Tags, old.Subject, old.Holder = nil, "", nil // as before iam.FederationLevel
+	old.Tags, old.Subject = nil, "" // so that it does not prove its entry
 	d.putOldRecords(iam.Change{Session: &old})
 	d.want(d.json(early, "POST", "/v1/access-requests", someReads), 403, "AccessDenied")
 
