@@ -101,9 +101,9 @@ func (e *escalation) describeDenial(by credentials, effect manualEffect) (fault 
 	return fault
 }
 
-// makeEffect sends the calls of an effect until one succeeds.
+// makeEffect sends the calls of an effect until one succeeds. It begins with the last, which is the exact call for a trust policy.
 func (e *escalation) makeEffect(by credentials, effect manualEffect) {
-	for _, asked := range effect.ways {
+	for _, asked := range slices.Backward(effect.ways) {
 		if e.sendIn(by, effect.account, asked).status == 200 {
 			return
 		}
