@@ -67,6 +67,17 @@ func NewGrant(bucket, prefix string, access []string) (Grant, error) {
 	return g, nil
 }
 
+// ParseGrant reads a grant such as s3://photos/2026/=read,write. The access follows the last equals sign, so a folder can have others.
+func ParseGrant(text string) (Grant, error) {
+	rest, hasScheme := strings.CutPrefix(text, "s3://")
+	path, access, hasAccess := strings.CutLast(rest, "=")
+	if !hasScheme || !hasAccess {
+		return Grant{}, errors.New("a grant has the form s3://BUCKET/FOLDER/=PERMISSIONS, such as s3://photos/2026/=read,write")
+	}
+	bucket, prefix, _ := strings.Cut(path, "/")
+	return NewGrant(bucket, prefix, strings.Split(access, ","))
+}
+
 func accessNames() (names []string) {
 	for _, a := range Accesses {
 		names = append(names, a.Name)

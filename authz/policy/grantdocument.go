@@ -82,6 +82,14 @@ func (g Grant) render(table map[string]permissions) string {
 
 // renderFolder is render for a folder in policy syntax, which replaces the grant's prefix.
 func (g Grant) renderFolder(table map[string]permissions, folder string) string {
+	return printStatements(g.buildStatements(table, folder))
+}
+
+func printStatements(statements []Statement) string {
+	return string(Print(&Document{Version: Text{Value: Version2012}, Statements: statements}))
+}
+
+func (g Grant) buildStatements(table map[string]permissions, folder string) []Statement {
 	g.Prefix = folder
 	all := g.collect(table)
 	bucket, prefix := bucketARN+Quote(g.Bucket), folder+"*"
@@ -104,7 +112,7 @@ func (g Grant) renderFolder(table map[string]permissions, folder string) string 
 			statements[i].Conditions = append(statements[i].Conditions, newExpiryCondition(g.Expires))
 		}
 	}
-	return string(Print(&Document{Version: Text{Value: Version2012}, Statements: statements}))
+	return statements
 }
 
 // collect merges the permissions of the grant's access words. The result's list includes listBucket where that applies.
