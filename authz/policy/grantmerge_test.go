@@ -128,6 +128,7 @@ func TestMergedGrantsFitASession(t *testing.T) {
 	}{
 		"five paths of 40 characters in different buckets": {5, "s3://research-datasets-%[1]d/experiments/run-%03[1]d/=read,write"},
 		"five folders of 40 characters in short buckets":   {5, "s3://data%[1]d/%039[1]d/=read,write"},
+		"five paths of 40 characters in buckets of 27":     {5, "s3://%027[1]d/%011[1]d/=read,write"},
 		"twelve folders of one bucket":                     {12, "s3://datasets/imagenet/shard-%03d/=read,write"},
 	} {
 		var grants []Grant
