@@ -67,22 +67,12 @@ var RelayedSignals = []os.Signal{
 	syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGALRM, syscall.SIGPIPE,
 }
 
-// NeedsForwarding reports whether a child must get a signal from its parent. A terminal sends Ctrl-C and Ctrl-\ to its whole
-// foreground process group, and many programs skip their cleanup at a second interrupt. SIGPIPE concerns only the parent's output.
-func NeedsForwarding(signal os.Signal) bool {
-	if signal == syscall.SIGINT || signal == syscall.SIGQUIT {
-		return !isInForeground()
-	}
-	return signal != syscall.SIGPIPE
-}
+// NeedsForwarding reports whether a child that has missed a signal must get it from its parent. SIGPIPE concerns only the parent's output.
+func NeedsForwarding(signal os.Signal) bool { return signal != syscall.SIGPIPE }
 
-func isInForeground() bool {
-	terminal, err := os.Open("/dev/tty")
-	if err != nil {
-		return false
-	}
-	defer terminal.Close()
-	group, err := unix.IoctlGetInt(int(terminal.Fd()), unix.TIOCGPGRP)
+// SharesProcessGroup reports whether a process is in this process's group.
+func SharesProcessGroup(pid int) bool {
+	group, err := syscall.Getpgid(pid)
 	return err == nil && group == syscall.Getpgrp()
 }
 

@@ -69,6 +69,8 @@ var RelayedSignals = []os.Signal{os.Interrupt, syscall.SIGTERM}
 // NeedsForwarding returns false, because the console sends its events to each of its processes.
 func NeedsForwarding(os.Signal) bool { return false }
 
+func SharesProcessGroup(int) bool { return true }
+
 func Detach(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}
 }

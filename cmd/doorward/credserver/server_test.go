@@ -1,4 +1,4 @@
-package cli
+package credserver
 
 import (
 	"context"
@@ -6,8 +6,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -16,32 +14,61 @@ import (
 	"github.com/doorward/doorward/api/client"
 )
 
-// TestTheSessionIsKeptFresh plays two hours: what the store says when it is asked,
-// and what an application then gets.
-func TestTheSessionIsKeptFresh(t *testing.T) {
+type fakeSource struct {
+	issue  func(context.Context) (client.Session, error)
+	verify func(context.Context, client.Session) error
+}
+
+func (f fakeSource) Issue(ctx context.Context) (client.Session, error)  { return f.issue(ctx) }
+func (f fakeSource) Verify(ctx context.Context, s client.Session) error { return f.verify(ctx, s) }
+
+func readToken() (string, error) { return "token", nil }
+
+func issueForAnHour(context.Context) (client.Session, error) {
+	return client.Session{AccessKeyID: "ASIA", Expiration: time.Now().Add(time.Hour).UTC().Format(time.RFC3339)}, nil
+}
+
+func request(s *Server, path, token string) int {
+	r := httptest.NewRequest(http.MethodGet, path, nil)
+	r.Header.Set("Authorization", token)
+	w := httptest.NewRecorder()
+	s.ServeHTTP(w, r)
+	return w.Code
+}
+
+func TestOnlyARequestThatGetsTheSessionCountsAsServed(t *testing.T) {
 	t.Parallel()
-	token := filepath.Join(t.TempDir(), "token")
-	if err := makeToken(token); err != nil {
-		t.Fatal(err)
-	}
-	text, err := os.ReadFile(token)
+	source := fakeSource{issueForAnHour, func(context.Context, client.Session) error { return nil }}
+	s, err := New(t.Context(), source, readToken, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
+	for _, step := range []struct {
+		path, token string
+		status      int
+	}{{"/credentials", "", 403}, {"/credentials", "wrong", 403}, {"/", "token", 404}, {"/credentials", "token", 200}} {
+		if got := request(s, step.path, step.token); got != step.status || s.HasServed() != (got == 200) {
+			t.Errorf("%v: status %d, served: %v", step, got, s.HasServed())
+		}
+	}
+}
+
+// TestTheSessionIsKeptFresh plays two hours of responses of the store, and checks what an application gets.
+func TestTheSessionIsKeptFresh(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex // guards trouble, fetched and revoked
 		var trouble error
 		fetched := 0
 		revoked := false
-		d := &dispenser{
-			token: token, log: slog.New(slog.DiscardHandler), renewing: make(chan struct{}, 1),
-			fetch: func(context.Context) (client.Session, error) {
+		source := fakeSource{
+			issue: func(context.Context) (client.Session, error) {
 				mu.Lock()
 				defer mu.Unlock()
 				fetched++
 				return client.Session{AccessKeyID: "ASIA", Expiration: time.Now().Add(time.Hour).UTC().Format(time.RFC3339)}, trouble
 			},
-			honours: func(ctx context.Context, s client.Session) error {
+			verify: func(ctx context.Context, s client.Session) error {
 				mu.Lock()
 				defer mu.Unlock()
 				if revoked {
@@ -51,20 +78,14 @@ func TestTheSessionIsKeptFresh(t *testing.T) {
 				return trouble
 			},
 		}
-		status := func() int {
-			r := httptest.NewRequest(http.MethodGet, "/credentials", nil)
-			r.Header.Set("Authorization", string(text))
-			w := httptest.NewRecorder()
-			d.ServeHTTP(w, r)
-			return w.Code
-		}
-		if err := d.renew(t.Context()); err != nil {
+		server, err := New(t.Context(), source, readToken, slog.New(slog.DiscardHandler))
+		if err != nil {
 			t.Fatal(err)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		// Ended by cancel.
-		go d.keep(ctx)
+		go server.keepRenewed(ctx)
 		steps := []struct {
 			name    string
 			pass    time.Duration
@@ -91,7 +112,7 @@ func TestTheSessionIsKeptFresh(t *testing.T) {
 			mu.Unlock()
 			time.Sleep(step.pass)
 			synctest.Wait()
-			if got := status(); got != step.status || fetched < step.fetched || (trouble == nil && step.fetched < 3 && fetched != step.fetched) {
+			if got := request(server, "/credentials", "token"); got != step.status || fetched < step.fetched || (trouble == nil && step.fetched < 3 && fetched != step.fetched) {
 				t.Errorf("%s: status %d, want %d; fetched %d times, want %d", step.name, got, step.status, fetched, step.fetched)
 			}
 		}
@@ -100,21 +121,22 @@ func TestTheSessionIsKeptFresh(t *testing.T) {
 
 func TestASessionThatIsOverIsNotServed(t *testing.T) {
 	t.Parallel()
-	d := &dispenser{fetch: func(context.Context) (client.Session, error) {
+	source := fakeSource{issue: func(context.Context) (client.Session, error) {
 		return client.Session{Expiration: time.Now().Add(-time.Minute).UTC().Format(time.RFC3339)}, nil
 	}}
-	if err := d.renew(t.Context()); !errors.Is(err, errOver) || d.held.Load() != nil {
-		t.Errorf("got %v, holding %v", err, d.held.Load())
+	if _, err := New(t.Context(), source, readToken, nil); !errors.Is(err, errAlreadyExpired) {
+		t.Errorf("got %v", err)
 	}
 }
 
 func TestASessionIsServedInEveryFormOfOutage(t *testing.T) {
 	t.Parallel()
 	for name, outage := range map[string]error{
-		"503":               &client.Unavailable{Cause: &client.Error{Status: 503, Code: "ServiceUnavailable"}},
-		"throttling":        &client.Unavailable{Cause: &client.Error{Status: 400, Code: "Throttling"}},
-		"a proxy's own 404": &client.Error{Status: 404, Code: "HTTP404"},
-		"silence":           nil,
+		"503":                   &client.Unavailable{Cause: &client.Error{Status: 503, Code: "ServiceUnavailable"}},
+		"throttling":            &client.Unavailable{Cause: &client.Error{Status: 400, Code: "Throttling"}},
+		"a proxy's own 404":     &client.Error{Status: 404, Code: "HTTP404"},
+		"a temporary rejection": Temporary{&client.Error{Status: 403, Code: "AccessDenied"}},
+		"silence":               nil,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			fail := func(ctx context.Context) error {
@@ -124,26 +146,26 @@ func TestASessionIsServedInEveryFormOfOutage(t *testing.T) {
 				}
 				return outage
 			}
-			d := &dispenser{
-				log: slog.New(slog.DiscardHandler), renewing: make(chan struct{}, 1),
-				fetch:   func(ctx context.Context) (client.Session, error) { return client.Session{}, fail(ctx) },
-				honours: func(ctx context.Context, _ client.Session) error { return fail(ctx) },
+			source := fakeSource{
+				issue:  func(ctx context.Context) (client.Session, error) { return client.Session{}, fail(ctx) },
+				verify: func(ctx context.Context, _ client.Session) error { return fail(ctx) },
 			}
-			go d.keep(t.Context())
+			server := &Server{source: source, log: slog.New(slog.DiscardHandler), renewing: make(chan struct{}, 1)}
+			go server.keepRenewed(t.Context())
 			for _, renewsIn := range []time.Duration{time.Second, 30 * time.Minute} {
-				held := &heldSession{ends: time.Now().Add(time.Hour), renews: time.Now().Add(renewsIn)}
-				d.held.Store(held)
-				d.isStoreDown.Store(false)
+				held := &heldSession{expires: time.Now().Add(time.Hour), renews: time.Now().Add(renewsIn)}
+				server.held.Store(held)
+				server.isStoreDown.Store(false)
 				var waited time.Duration // on the virtual clock
 				for range 59 {
 					time.Sleep(time.Minute)
 					began := time.Now()
-					if d.current(t.Context()) != held {
+					if server.current(t.Context()) != held {
 						t.Fatalf("%s: the session was discarded", name)
 					}
 					waited += time.Since(began)
 				}
-				if waited > askWithin {
+				if waited > maxWait {
 					t.Errorf("%s: applications have waited for %v, but only the first may wait", name, waited)
 				}
 			}
