@@ -49,7 +49,7 @@ jobs:
           fetch-depth: 0 # the upgrade tests build the previous release
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/install all
-      - if: matrix.target == 'test-tools' || matrix.target == 'test-long SUITE=servers'
+      - if: matrix.target == 'test-tools' || matrix.target == 'test-long SUITE=servers' || matrix.target == 'test-long SUITE=clients'
         name: Install micromamba, Maven, Java and Node.js
         run: |
           DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends bzip2 maven
