@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -38,6 +39,11 @@ const printSignals = `for s in HUP INT TERM USR1; do trap "echo $s" $s; done; tr
 	while kill -0 $PPID; do (trap '' HUP INT TERM USR1; sleep 0.02); done`
 
 func startSignaledJob(t *testing.T, wrapper ...string) *signaledJob {
+	for _, s := range []os.Signal{syscall.SIGHUP, syscall.SIGINT} {
+		if signal.Ignored(s) { // as under nohup; the job would inherit that
+			signal.Notify(make(chan os.Signal, 1), s)
+		}
+	}
 	j := &signaledJob{t: t}
 	store := httptest.NewServer(http.HandlerFunc(j.serveStore))
 	t.Cleanup(store.Close)
@@ -55,6 +61,7 @@ func startSignaledJob(t *testing.T, wrapper ...string) *signaledJob {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { j.cmd.Wait() })
+	out.(*os.File).SetReadDeadline(time.Now().Add(time.Minute)) // a lost signal fails the test instead of blocking it
 	j.lines = bufio.NewScanner(out)
 	j.parent = j.cmd.Process.Pid
 	if j.program, err = strconv.Atoi(j.readLine()); err != nil {
@@ -148,6 +155,9 @@ func (j *signaledJob) finish() {
 	j.send(syscall.SIGALRM, j.parent)
 	for j.lines.Scan() {
 		j.t.Errorf("the program also got %s", j.lines.Text())
+	}
+	if err := j.lines.Err(); err != nil {
+		j.t.Fatal(err)
 	}
 	j.cmd.Wait()
 	if !j.cmd.ProcessState.Exited() || !j.isRevoked.Load() {
