@@ -17,10 +17,12 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials/endpointcreds"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/doorward/doorward/e2e/clients"
 	"github.com/doorward/doorward/internal/tier"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 //go:embed exec.py
@@ -180,6 +182,37 @@ func TestSDKsGetNarrowSessionsFromExec(t *testing.T) {
 			t.Errorf("outside the folder: %v", err)
 		}
 	})
+}
+
+func TestRevokingOneSessionOfAJobEndsTheOtherAtTheGateway(t *testing.T) {
+	tier.Long(t, tier.Clients)
+	site, check := startJobSite(t), failOnError(t)
+	adoptEnvironment(t, site.job(t, "40s", "sh", "-c", "env; echo; cat"))
+	endpoint := endpointcreds.New(os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI"), func(o *endpointcreds.Options) {
+		o.AuthorizationToken = os.Getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN")
+	})
+	older, err := endpoint.Retrieve(t.Context())
+	check(older, err)
+	newer := older
+	wait.Until(t, "the second session", func() bool {
+		newer, err = endpoint.Retrieve(t.Context())
+		check(newer, err)
+		return newer.AccessKeyID != older.AccessKeyID
+	})
+	sdk := sdkOf(theatre{Site: site.Site}, clients.Credential{AccessKey: newer.AccessKeyID, Secret: newer.SecretAccessKey, Token: newer.SessionToken})
+	list := func() (any, error) {
+		return sdk.ListObjectsV2(t.Context(), &s3.ListObjectsV2Input{Bucket: new("photos"), Prefix: new("42/")})
+	}
+	check(list())
+
+	must(t, clients.Doorward(t.Context(), site.Site, site.root, "session", "revoke", older.AccessKeyID))
+	wait.Until(t, "a denial of the newer session", func() bool {
+		_, err = list()
+		return err != nil
+	})
+	if !strings.Contains(err.Error(), "InvalidAccessKeyId") {
+		t.Errorf("the session was not revoked: %v", err)
+	}
 }
 
 // adoptEnvironment starts a command that prints its environment and an empty line, and then waits for the end of its input. It sets

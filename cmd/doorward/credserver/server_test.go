@@ -28,8 +28,8 @@ func issueForAnHour(context.Context) (client.Session, error) {
 	return client.Session{AccessKeyID: "ASIA", Expiration: time.Now().Add(time.Hour).UTC().Format(time.RFC3339)}, nil
 }
 
-func request(s *Server, path, token string) int {
-	r := httptest.NewRequest(http.MethodGet, path, nil)
+func request(s *Server, method, path, token string) int {
+	r := httptest.NewRequest(method, path, nil)
 	r.Header.Set("Authorization", token)
 	w := httptest.NewRecorder()
 	s.ServeHTTP(w, r)
@@ -44,10 +44,16 @@ func TestOnlyARequestThatGetsTheSessionCountsAsServed(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, step := range []struct {
-		path, token string
-		status      int
-	}{{"/credentials", "", 403}, {"/credentials", "wrong", 403}, {"/", "token", 404}, {"/credentials", "token", 200}} {
-		if got := request(s, step.path, step.token); got != step.status || s.HasServed() != (got == 200) {
+		method, path, token string
+		status              int
+	}{
+		{"GET", "/credentials", "", 403},
+		{"GET", "/credentials", "wrong", 403},
+		{"GET", "/", "token", 404},
+		{"PUT", "/credentials", "token", 404},
+		{"GET", "/credentials", "token", 200},
+	} {
+		if got := request(s, step.method, step.path, step.token); got != step.status || s.HasServed() != (got == 200) {
 			t.Errorf("%v: status %d, served: %v", step, got, s.HasServed())
 		}
 	}
@@ -112,7 +118,7 @@ func TestTheSessionIsKeptFresh(t *testing.T) {
 			mu.Unlock()
 			time.Sleep(step.pass)
 			synctest.Wait()
-			if got := request(server, "/credentials", "token"); got != step.status || fetched < step.fetched || (trouble == nil && step.fetched < 3 && fetched != step.fetched) {
+			if got := request(server, "GET", "/credentials", "token"); got != step.status || fetched < step.fetched || (trouble == nil && step.fetched < 3 && fetched != step.fetched) {
 				t.Errorf("%s: status %d, want %d; fetched %d times, want %d", step.name, got, step.status, fetched, step.fetched)
 			}
 		}
