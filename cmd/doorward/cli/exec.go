@@ -91,7 +91,7 @@ func (a *app) runJob(ctx context.Context, program *exec.Cmd, source job.Source, 
 	if err != nil {
 		return err
 	}
-	j := job.Job{Program: program, Source: source, Config: config, Log: a.logger("info", "text"), Warn: a.say}
+	j := job.Job{Program: program, Source: source, Config: config, Log: a.logger("info", "text"), Print: a.say}
 	return j.Run(ctx)
 }
 

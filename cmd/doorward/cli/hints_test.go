@@ -136,7 +136,7 @@ func texts(t *testing.T, visit func(at, text string)) {
 		}
 		if entry.IsDir() {
 			_, err := os.Stat(filepath.Join(path, "go.mod"))
-			if name := entry.Name(); path != module && (err == nil || name == "testdata" || name == "bench" || strings.HasPrefix(name, ".")) {
+			if name := entry.Name(); path != module && (err == nil || name == "testdata" || name == "bench" || name == "bin" || strings.HasPrefix(name, ".")) {
 				return fs.SkipDir
 			}
 			return nil

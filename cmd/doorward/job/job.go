@@ -23,8 +23,8 @@ type Job struct {
 	// Config is the program's AWS config file, without credentials.
 	Config string
 	Log    *slog.Logger
-	// Warn prints one line for the user.
-	Warn func(format string, args ...any)
+	// Print writes one line to standard error.
+	Print func(format string, args ...any)
 }
 
 // ExitStatus is the exit code of a program that has failed, and has reported the reason itself.
@@ -35,7 +35,7 @@ func (s ExitStatus) Error() string { return fmt.Sprintf("exit status %d", int(s)
 // Run serves sessions to the program until it has ended, and then revokes them. Once the program runs, the end of ctx has no
 // effect, because the program may still save a checkpoint.
 func (j *Job) Run(ctx context.Context) error {
-	signals := startRelay(j.Warn)
+	signals := startRelay(j.Print)
 	defer signals.stop()
 	token := rand.Text() + rand.Text()
 	files, err := createFiles(token, j.Config)
@@ -51,7 +51,7 @@ func (j *Job) Run(ctx context.Context) error {
 	j.Program.Env = buildEnvironment(j.Program.Env, endpoint{credserver.URL(l), token, files.dir})
 
 	sessions := &sessions{source: j.Source}
-	defer sessions.revokeAll(context.WithoutCancel(ctx), j.Warn)
+	defer sessions.revokeAll(context.WithoutCancel(ctx), j.Print)
 	server, err := credserver.New(ctx, sessions, func() (string, error) { return token, nil }, j.Log)
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func (j *Job) Run(ctx context.Context) error {
 	}
 	err = signals.wait(j.Program)
 	if !server.HasServed() {
-		j.Warn("Warning: the program fetched no session. If it accessed S3, it used other credentials.")
+		j.Print("Warning: the program fetched no session. If it accessed S3, it used other credentials.")
 	}
 	return asExitStatus(err)
 }
