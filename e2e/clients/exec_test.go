@@ -210,7 +210,7 @@ func TestRevokingOneSessionOfAJobEndsTheOtherAtTheGateway(t *testing.T) {
 		_, err = list()
 		return err != nil
 	})
-	if !strings.Contains(err.Error(), "InvalidAccessKeyId") {
+	if !strings.Contains(err.Error(), "InvalidToken") { // and not ExpiredToken
 		t.Errorf("the session was not revoked: %v", err)
 	}
 }
