@@ -21,6 +21,7 @@ var exempt = map[string]string{
 	"TestOldestDataIsRecovered":                        "the oldest data has no tenants",
 	"TestOldestDataIsTakenOver":                        "the oldest data has no tenants",
 	"TestOldestBackupIsRestored":                       "the oldest data has no tenants",
+	"e2e/fleet/delayed_test.go":                        "restores only to get a store of an old cluster version",
 	"e2e/fleet/week_test.go":                           "it checks served and revoked keys at its own gateways after each step",
 	"e2e/backends/node_test.go":                        "its callers check tenants at their own gateways",
 	"e2e/fleet/archive_test.go":                        "it uses a restore only to load records into one released node",
