@@ -27,6 +27,8 @@ type Backend interface {
 	// Sweep removes the old versions that the backend is configured to expire, applies the lifecycle rules, and logs a summary
 	// for each bucket.
 	Sweep(context.Context)
+	// Jobs returns the further work that the backend needs in the background.
+	Jobs() []Job
 	// Findings returns the health conditions that hold. It can wait for some seconds for a mount.
 	Findings() Findings
 	// Space describes the disk as the last call of Findings has seen it. It returns nil if that is unknown.

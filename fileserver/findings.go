@@ -24,11 +24,13 @@ const (
 	DiskFull             = "disk_full"
 	DiskSpaceLow         = "disk_space_low"
 	ExpiryFailing        = "expiry_failing"
+	ExpiryPaused         = "expiry_paused"
 	FileAccessStalled    = "file_access_stalled"
 	FilesDamaged         = "files_damaged"
 	GroupLookupFailed    = "group_lookup_failed"
 	PartsNotRemoved      = "parts_not_removed"
 	StateOnOtherMount    = "state_on_other_mount"
+	VersionsMissing      = "versions_missing"
 )
 
 // Findings has the causes of each health condition that holds, by its code.

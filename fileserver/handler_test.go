@@ -19,6 +19,7 @@ type recordingBackend struct {
 func (recordingBackend) CheckRequest(*call.Request) error         { return nil }
 func (recordingBackend) ExpireUploads(context.Context, time.Time) {}
 func (recordingBackend) Findings() fileserver.Findings            { return nil }
+func (recordingBackend) Jobs() []fileserver.Job                   { return nil }
 func (recordingBackend) Shutdown()                                {}
 
 func (b recordingBackend) DeleteObjects(_ *call.Request, all []*call.Deletion) error {

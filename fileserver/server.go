@@ -61,6 +61,9 @@ func Maintain(files Backend, uploadExpiry time.Duration) (stop func()) {
 	var expiry sync.WaitGroup
 	expiry.Go(func() { expireUploads(ctx, files, uploadExpiry) })
 	expiry.Go(func() { sweepHourly(ctx, files) })
+	for _, job := range files.Jobs() {
+		expiry.Go(func() { job.repeat(ctx) })
+	}
 	return func() {
 		cancel()
 		expiry.Wait()

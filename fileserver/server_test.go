@@ -16,6 +16,8 @@ type slowBackend struct {
 	isShutDown, wasUsedLater atomic.Bool
 }
 
+func (b *slowBackend) Jobs() []Job { return nil }
+
 func (b *slowBackend) Shutdown() { b.isShutDown.Store(true) }
 
 func (b *slowBackend) ExpireUploads(ctx context.Context, _ time.Time) {

@@ -37,6 +37,8 @@ var fileServerConditions = map[string]*health.Condition{
 	health.DirectoryUnavailable.Code: health.DirectoryUnavailable,
 	health.DirectoriesUnserved.Code:  health.DirectoriesUnserved,
 	health.ExpiryFailing.Code:        health.ExpiryFailing,
+	health.ExpiryPaused.Code:         health.ExpiryPaused,
+	health.VersionsMissing.Code:      health.VersionsMissing,
 	health.FileAccessStalled.Code:    health.FileAccessStalled,
 	health.FilesDamaged.Code:         health.FilesDamaged,
 	health.GroupLookupFailed.Code:    health.GroupLookupFailed,

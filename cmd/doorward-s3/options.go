@@ -22,7 +22,10 @@ const usage = `Usage:
   doorward-s3 --service [OPTIONS] ADDRESS DIR     for a directory that belongs to the server, with ACCESSKEY:SECRET on standard input
   doorward-s3 --volume [OPTIONS] ADDRESS DIR      as the Helm chart starts it, with ACCESSKEY:SECRET in DOORWARD_S3_KEY
   doorward-s3 --shared [OPTIONS] SOCKET DIR       for a directory in which users also work from a shell
-  doorward-s3 --verify [--strict] DIR             check all objects and versions in the DIR of --service, or in a copy of it
+  doorward-s3 --verify [--strict] [--objects DIR] DIR
+                                                  check all objects and versions in the DIR of --service, or in a copy of it
+  doorward-s3 --prune-values [--dry-run] [--objects DIR] DIR
+                                                  move unused large metadata to DIR/backend/pruned, while the server is stopped
   doorward-s3 --version
 `
 
@@ -89,7 +92,7 @@ func parseOptions(args []string, log io.Writer) (*options, error) {
 	}
 	if setArguments == nil {
 		flags.Usage()
-		return nil, fmt.Errorf("%w: the first must be --service, --volume, --shared or --verify", errUsage)
+		return nil, fmt.Errorf("%w: the first must be --service, --volume, --shared, --verify or --prune-values", errUsage)
 	}
 	if flags.NArg() != count {
 		flags.Usage()

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
@@ -22,12 +20,9 @@ const (
 
 // verify writes its findings and a summary to out, and its progress to terminal.
 func verify(args []string, out, terminal io.Writer) error {
-	isStrict := len(args) > 0 && args[0] == "--strict"
-	if isStrict {
-		args = args[1:]
-	}
-	if len(args) != 1 || strings.HasPrefix(args[0], "-") {
-		return fmt.Errorf("%w: want --verify [--strict] DIR, where DIR is /var/lib/doorward-objects or a copy of it", errUsage)
+	config, isStrict, err := parseOffline(args, "--verify", "strict")
+	if err != nil {
+		return err
 	}
 	var v private.Verifier
 	var screen sync.Mutex
@@ -45,7 +40,7 @@ func verify(args []string, out, terminal io.Writer) error {
 		defer screen.Unlock()
 		fmt.Fprint(terminal, eraseLine, summarize(&v))
 	})
-	err := v.Run(private.Config{Objects: filepath.Join(args[0], "s3"), Metadata: filepath.Join(args[0], "backend")})
+	err = v.Run(config)
 	stop()
 	fmt.Fprint(terminal, eraseLine)
 	if err != nil {

@@ -41,6 +41,9 @@ const omitAll = "all"
 // expiryCommand, in place of the number of a sync, makes the server expire all old versions.
 const expiryCommand = -1
 
+// jobsCommand makes the server run its further jobs once.
+const jobsCommand = -2
+
 func TestMain(m *testing.M) {
 	text := os.Getenv(childVariable)
 	if text == "" {
@@ -67,6 +70,9 @@ func serve(config childConfig) error {
 		if config.Omit == omitAll || config.Omit != "" && isCalledFrom(config.Omit) {
 			return nil
 		}
+		if caller, _, _, _ := runtime.Caller(1); strings.HasSuffix(runtime.FuncForPC(caller).Name(), ".SyncFileSystem") {
+			return durable.Syncer(nil).SyncFileSystem(f.Name())
+		}
 		return durable.Syncer(nil).SyncFile(f)
 	}
 	files, err := open(config, disk)
@@ -82,6 +88,11 @@ func serve(config childConfig) error {
 			}
 			if n == expiryCommand {
 				files.(*private.Backend).ApplyExpiry(context.Background(), private.VersionExpiry{Age: time.Nanosecond, Buckets: []string{private.AllBuckets}})
+			}
+			if n == jobsCommand {
+				for _, job := range files.Jobs() {
+					job.Run(context.Background())
+				}
 			}
 			remaining.Store(n)
 			fmt.Fprintln(confirmations)

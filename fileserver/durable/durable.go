@@ -67,6 +67,19 @@ func (s Syncer) SyncPath(name string) error {
 	return s.SyncFile(f)
 }
 
+// SyncFileSystem syncs every change of the file system that has a folder. A [Syncer] that is set gets only that folder.
+func (s Syncer) SyncFileSystem(dir string) error {
+	f, err := OpenFile(dir, os.O_RDONLY)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if s != nil {
+		return s(f)
+	}
+	return syncFileSystem(f)
+}
+
 // SyncNearest syncs a folder. If the folder has been removed, it syncs that removal instead.
 func (s Syncer) SyncNearest(dir string) error {
 	for {

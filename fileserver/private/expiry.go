@@ -11,9 +11,8 @@ import (
 	"time"
 )
 
-// ExpireUploads implements [fileserver.Backend]. It also removes unused large values, because it runs at the start and at least hourly.
+// ExpireUploads implements [fileserver.Backend].
 func (b *Backend) ExpireUploads(ctx context.Context, cutoff time.Time) {
-	defer b.sweepValuesIfDue(ctx)
 	for _, name := range b.failedRemovals.Names() {
 		if _, err := os.Lstat(name); strings.HasPrefix(filepath.Base(name), draftPrefix) || errors.Is(err, fs.ErrNotExist) {
 			b.recordRemoval(name, os.RemoveAll(name))

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -29,6 +30,11 @@ func (b *Backend) Findings() fileserver.Findings {
 	}
 	if found[fileserver.DiskFailing] == nil { // otherwise this could hang
 		found[fileserver.FilesDamaged] = b.damaged.describe()
+		found[fileserver.VersionsMissing] = b.describeUnproven()
+		if cause := b.pause.describe(); cause != "" {
+			found[fileserver.ExpiryPaused] = []string{cause}
+		}
+		found[fileserver.ExpiryFailing] = slices.Concat(found[fileserver.ExpiryFailing], b.describeUnswept())
 	}
 	return found
 }

@@ -33,10 +33,15 @@ func TestNoFailedCallOfAStartRemovesALock(t *testing.T) {
 			dirs := newLayout(t, row.store)
 			s := startLocked(t, dirs)
 			id := s.put("a", "content", "")
+			bucket, err := s.files.loadSettings(inBucket(""))
+			must(t, err)
+			proof := dirs.historyFile("bucket", bucket.historyID).path()
 			s.stop()
 			reset := func() {
 				if row.hasOnlyObjects {
 					must(t, os.RemoveAll(dirs.metadata))
+					must(t, os.MkdirAll(filepath.Dir(proof), 0o700))
+					must(t, os.WriteFile(proof, nil, 0o600))
 				}
 			}
 			reset()

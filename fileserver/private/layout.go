@@ -23,6 +23,9 @@ func (l layout) versions() string { return filepath.Join(l.metadata, "versions")
 // extended attributes are in use.
 func (l layout) largeValues() string { return filepath.Join(l.metadata, "large-values") }
 
+// pruned holds the values that [PruneValues] has moved.
+func (l layout) pruned() string { return filepath.Join(l.metadata, "pruned") }
+
 // attributeFiles holds all attributes if there are no extended attributes. It exists only then.
 func (l layout) attributeFiles() string { return filepath.Join(l.metadata, "attribute-files") }
 

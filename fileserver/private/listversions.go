@@ -16,6 +16,9 @@ type versionPage struct{ walker }
 
 // ListVersions implements [fileserver.Versioning].
 func (b *Backend) ListVersions(r *call.Request, page *listing.Page, afterVersion string) error {
+	if err := b.checkReadableHistory(b.dirs.bucket(r.Bucket)); err != nil {
+		return err
+	}
 	p := versionPage{walker{Backend: b, page: page, bucket: b.dirs.bucket(r.Bucket), hasMarkers: true}}
 	p.add = func(current *file) error { return p.addVersions(current, "") }
 	if err := p.continueKey(page.After, afterVersion); err != nil {

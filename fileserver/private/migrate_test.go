@@ -154,7 +154,9 @@ func TestFallbackIsChosenAndReported(t *testing.T) {
 
 func TestLostExtendedAttributesStopTheStart(t *testing.T) {
 	dirs := newLayout(t, withXattrs)
-	startServer(t, dirs).stop()
+	s := startVersioned(t, dirs)
+	s.putAll("a", "a")
+	s.stop()
 	must(t, unix.Removexattr(dirs.versions(), xattrPrefix+markerAttribute))
 	if _, err := openAttributes(dirs, nil, io.Discard); err == nil || !strings.Contains(err.Error(), "cp -a") {
 		t.Fatalf("got %v, want an error that names the remedy", err)

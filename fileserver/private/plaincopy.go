@@ -57,8 +57,7 @@ func listWitnesses(dirs layout) (paths []string, _ error) {
 
 // checkMarkers fails if a witness, or a directory that has been served with extended attributes, lacks its marker.
 func checkMarkers(dirs layout, chosen stores) error {
-	isMarked := chosen.hasXattrs && !chosen.hasFiles
-	if isMarked {
+	if chosen.isMarked() && !isBlank(dirs) { // checkVersionsFolder has accepted a blank folder
 		if err := checkMarker(dirs.versions(), newLostAttributesError(dirs.versions(), dirs.largeValues())); err != nil {
 			return err
 		}
@@ -69,7 +68,7 @@ func checkMarkers(dirs layout, chosen stores) error {
 	if err := errors.Join(err1, err2); err != nil {
 		return adviseDiskCheck(err)
 	}
-	if isMarked && isServed {
+	if chosen.isMarked() && isServed {
 		marked = append(marked, dirs.objects)
 	}
 	for _, path := range marked {

@@ -18,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"golang.org/x/sys/unix"
 
+	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/listing"
@@ -118,7 +119,12 @@ func startServer(t *testing.T, dirs layout) *server {
 
 func serve(t *testing.T, files *Backend) *server {
 	t.Helper()
-	client, stop := servertest.Serve(t, files, servertest.NewConfig(servertest.NewSocket(t)))
+	return serveAs(t, files, files)
+}
+
+func serveAs(t *testing.T, files *Backend, served fileserver.Backend) *server {
+	t.Helper()
+	client, stop := servertest.Serve(t, served, servertest.NewConfig(servertest.NewSocket(t)))
 	return &server{Client: client.Client, simple: client, t: t, ctx: t.Context(), bucket: client.Bucket, stop: stop, files: files}
 }
 
@@ -128,7 +134,7 @@ func startWithClock(t *testing.T, dirs layout) *server {
 	files, clock := openIn(t, dirs, durable.Off, t.Output()), new(servertest.Clock)
 	clock.Set(time.Now())
 	files.now = clock.Now
-	s := serve(t, files)
+	s := serveWithoutJobs(t, files)
 	s.clock = clock
 	return s
 }

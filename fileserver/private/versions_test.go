@@ -193,7 +193,7 @@ func TestAPageOfVersionsReadsOnlyItsOwnEntries(t *testing.T) {
 		loads.Store(0)
 		_, err := pages.NextPage(s.ctx)
 		must(t, err)
-		if loads.Load() > size+2 { // the current version at the marker, and the entry that shows a further page
+		if loads.Load() > size+3 { // the bucket, the current version at the marker, and the entry that shows a further page
 			t.Errorf("a page of %d versions has read %d files", size, loads.Load())
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"path"
 	"strings"
 	"time"
+
+	"github.com/doorward/doorward/fileserver"
 )
 
 // ExpireUploads implements [fileserver.Backend]. It finds uploads in the state directories, and reads no folder with objects.
@@ -119,6 +121,9 @@ func (r *request) expireUpload(id string, cutoff time.Time) error {
 	fmt.Fprintf(r.Log, "doorward-s3: upload %s of %q has expired: it has received no part since %s\n", id, r.bucket+"/"+u.Key, info.ModTime().UTC().Format(time.RFC3339))
 	return nil
 }
+
+// Jobs implements [fileserver.Backend].
+func (*server) Jobs() []fileserver.Job { return nil }
 
 // Sweep implements [fileserver.Backend]. This mode has no versions and no lifecycle rules.
 func (s *server) Sweep(context.Context) {}

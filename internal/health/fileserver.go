@@ -42,7 +42,19 @@ var (
 		Code: "expiry_failing", Component: S3Server, Severity: Warning,
 		Title:   "The S3 server cannot delete expired data",
 		Summary: "Objects, versions or uploads remain after their expiration, and take disk space.",
-		Remedy:  "Fix the cause that the S3 server has logged, such as the permissions of a folder. The next hourly sweep tries again.",
+		Remedy:  "Fix the cause that the S3 server has logged, such as the permissions of a folder. The next hourly sweep tries again. The first sweep begins an hour after the start.",
+	})
+	ExpiryPaused = declare(Condition{
+		Code: "expiry_paused", Component: S3Server, Severity: Note,
+		Title:   "The S3 server has paused expiration",
+		Summary: "Lifecycle rules and --expire-versions delete nothing for a day, because the server may run on a restored snapshot.",
+		Remedy:  "After a restore, delete the rules that would remove the restored objects. To end the pause, write 0 into the file backend/expiry-pause.",
+	})
+	VersionsMissing = declare(Condition{
+		Code: "versions_missing", Component: S3Server, Severity: Warning,
+		Title:   "The old versions of a bucket are missing",
+		Summary: "None of its objects is replaced, deleted or expired, and its versions cannot be listed.",
+		Remedy:  "Mount or restore the bucket's folder in backend/versions. To continue without its old versions, create the empty file that the cause names.",
 	})
 	PartsNotRemoved = declare(Condition{
 		Code: "parts_not_removed", Component: Gateway, Severity: Warning,

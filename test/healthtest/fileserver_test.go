@@ -85,6 +85,22 @@ var fileServerRows = []row{{
 	want:      conditions{health.ExpiryFailing},
 	atGateway: conditions{health.ExpiryFailing},
 }, {
+	name: "the built-in server has crashed",
+	cause: func(s *site) func() {
+		s.useBuiltIn()
+		return s.reportFinding("expiry_paused", "nothing expires until 2100-01-01T00:00:00Z")
+	},
+	want:      conditions{health.ExpiryPaused},
+	atGateway: conditions{health.ExpiryPaused},
+}, {
+	name: "a bucket was restored without its old versions",
+	cause: func(s *site) func() {
+		s.useBuiltIn()
+		return s.reportFinding("versions_missing", "the old versions of the bucket photos are missing")
+	},
+	want:      conditions{health.VersionsMissing},
+	atGateway: conditions{health.VersionsMissing},
+}, {
 	name: "the object disk is nearly full",
 	cause: func(s *site) func() {
 		s.useBuiltIn()

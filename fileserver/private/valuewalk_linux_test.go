@@ -3,12 +3,13 @@
 package private
 
 import (
+	"path/filepath"
 	"testing"
 
 	"golang.org/x/sys/unix"
 )
 
-func TestNoFailedCallOfTheSweepLosesAValue(t *testing.T) {
+func TestNoFailedCallOfTheWalkLosesAValue(t *testing.T) {
 	forEachStore(t, func(t *testing.T, dirs layout) {
 		s := startSweepable(t, dirs)
 		s.put("dir/a", "one", "")
@@ -16,11 +17,14 @@ func TestNoFailedCallOfTheSweepLosesAValue(t *testing.T) {
 		s.put("dir/a", "two", "")
 		s.put("dir/b", "one", "")
 		current := s.attachValue(inBucket("dir/b"))
+		release := func() { s.files.releases.add(filepath.Base(old), filepath.Base(current)) }
+		release()
 		calls := append([]uint32{unix.SYS_FLISTXATTR, unix.SYS_FGETXATTR}, fileCalls...)
 		failEachCall(t, calls, func() error {
-			s.files.removeUnusedValues(t.Context())
+			s.files.removeReleasedValues(t.Context())
 			return nil
 		}, func(n int, _ error) {
+			release()
 			if !exists(old) || !exists(current) {
 				t.Fatalf("a value is removed if call %d fails", n)
 			}

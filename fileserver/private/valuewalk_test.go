@@ -1,26 +1,33 @@
 package private
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/internal/wait"
 )
 
 // startSweepable returns a server with a versioned bucket, whose own sweep never runs.
 func startSweepable(t *testing.T, dirs layout) *server {
-	files := openIn(t, dirs, durable.Off, t.Output())
-	files.valuesSwept.Store(new(time.Now()))
-	s := serve(t, files)
+	s := serveWithoutJobs(t, openIn(t, dirs, durable.Off, t.Output()))
 	must(t, s.simple.MakeBucket())
 	s.setVersioning("Enabled")
 	return s
+}
+
+type withoutJobs struct{ *Backend }
+
+func (withoutJobs) Jobs() []fileserver.Job { return nil }
+
+func serveWithoutJobs(t *testing.T, files *Backend) *server {
+	return serveAs(t, files, withoutJobs{files})
 }
 
 // attachValue gives a file or folder a large value that is two days old, and returns the path of that value.
@@ -44,7 +51,7 @@ func (s *server) addUnusedValue() string {
 	return value
 }
 
-func TestTheSweepKeepsEachValueThatIsNamedOrRecent(t *testing.T) {
+func TestTheWalkKeepsEachValueThatIsNamedOrNotReleased(t *testing.T) {
 	forEachStore(t, func(t *testing.T, dirs layout) {
 		s := startSweepable(t, dirs)
 		for _, key := range []string{"dir/object", "folder/", "aside", "aside/b", "orphan"} {
@@ -68,10 +75,14 @@ func TestTheSweepKeepsEachValueThatIsNamedOrRecent(t *testing.T) {
 			kept[name] = s.attachValue(at)
 		}
 		unused := s.addUnusedValue()
-		kept["recent"] = unused + "-recent"
-		must(t, os.WriteFile(kept["recent"], nil, 0o600))
+		for _, value := range kept {
+			s.files.releases.add(filepath.Base(value))
+		}
+		kept["not released"] = unused + "-other"
+		must(t, os.WriteFile(kept["not released"], nil, 0o600))
+		s.age(kept["not released"])
 
-		s.files.removeUnusedValues(t.Context())
+		s.files.removeReleasedValues(t.Context())
 		for name, value := range kept {
 			if !exists(value) {
 				t.Errorf("%s: the value is removed", name)
@@ -96,32 +107,48 @@ func TestTheStartRemovesTheMetadataOfDeletedObjects(t *testing.T) {
 	s.remove("twin", "")
 	s.remove("deleted", "")
 	s.stop()
-	values, err := filepath.Glob(dirs.largeValues() + "/*")
+	values, err := filepath.Glob(dirs.largeValues() + "/[A-Z0-9]*")
 	must(t, err)
 	for _, value := range values {
 		s.age(value)
 	}
 	s = startServer(t, dirs)
-	if len(values) != 4 {
+	if len(values) != 6 {
 		t.Fatalf("the values are %q", values)
 	}
-	wait.Until(t, "only the shared tags and metadata remain", func() bool {
-		left, _ := os.ReadDir(dirs.largeValues())
+	wait.Until(t, "only the tags and metadata of one object remain", func() bool {
+		left, _ := filepath.Glob(dirs.largeValues() + "/[A-Z0-9]*")
 		return len(left) == 2
 	})
 	s.want("kept", "", want)
 }
 
-func TestTheSweepRunsDaily(t *testing.T) {
-	s := startSweepable(t, newLayout(t, withXattrs))
-	value := s.addUnusedValue()
-	for _, elapsed := range []time.Duration{23 * time.Hour, day} {
-		s.files.valuesSwept.Store(new(time.Now().Add(-elapsed)))
-		s.files.ExpireUploads(t.Context(), time.Time{})
-		if exists(value) != (elapsed < day) {
-			t.Errorf("after %v, the value exists: %v", elapsed, exists(value))
+func TestTheWalkRunsDailyAndWhenTheDiskIsCrowded(t *testing.T) {
+	dirs := newLayout(t, withXattrs)
+	synctest.Test(t, func(t *testing.T) {
+		files := openIn(t, dirs, durable.Off, t.Output())
+		defer fileserver.Maintain(files, 0)()
+		release := func() string {
+			synctest.Wait()
+			value := filepath.Join(dirs.largeValues(), newValueName())
+			must(t, os.WriteFile(value, nil, 0o600))
+			files.releases.add(filepath.Base(value))
+			return value
 		}
-	}
+		value := release()
+		for _, remains := range []bool{true, false} {
+			time.Sleep(13 * time.Hour)
+			if exists(value) != remains {
+				t.Fatalf("the value exists: %v", !remains)
+			}
+		}
+		files.releases.count.Store(1 << 40)
+		value = release()
+		time.Sleep(time.Second)
+		if exists(value) {
+			t.Error("no early walk has run")
+		}
+	})
 }
 
 // hookedStore calls a function before the sweep reads the attributes of a file or folder.
@@ -140,11 +167,11 @@ func (s hookedStore) listValues(at location) ([]string, error) {
 // sweepWith runs a sweep with a hook that requests do not call.
 func (s *server) sweepWith(beforeRead func(location) error) {
 	b := s.files
-	sweeper := &Backend{dirs: b.dirs, log: b.log, claim: b.claim, store: hookedStore{b.store, beforeRead}}
-	sweeper.removeUnusedValues(s.ctx)
+	sweeper := &Backend{dirs: b.dirs, log: b.log, claim: b.claim, disk: b.disk, releases: b.releases, store: hookedStore{b.store, beforeRead}}
+	sweeper.removeReleasedValues(s.ctx)
 }
 
-func TestNoWriteDuringTheSweepLosesAValue(t *testing.T) {
+func TestNoWriteDuringTheWalkLosesAValue(t *testing.T) {
 	var object location
 	for name, prepare := range map[string]func(s *server) (value string, write func()){
 		"a deletion": func(s *server) (string, func()) {
@@ -158,13 +185,6 @@ func TestNoWriteDuringTheSweepLosesAValue(t *testing.T) {
 		"a key below the object": func(s *server) (string, func()) {
 			return s.attachValue(object), func() { s.put("k/b", "x", "") }
 		},
-		"a write that reuses the value": func(s *server) (string, func()) {
-			large := attributes{metadataAttribute: []byte(strings.Repeat("m", 1000))}
-			must(s.t, s.files.storeAttributes(object, large))
-			must(s.t, s.files.store.remove(object, metadataAttribute))
-			value := filepath.Join(s.files.dirs.largeValues(), fmt.Sprintf("%x", sha256.Sum256(large[metadataAttribute])))
-			return s.age(value), func() { must(s.t, s.files.storeAttributes(object, large)) }
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := startSweepable(t, newLayout(t, withXattrs))
@@ -174,6 +194,7 @@ func TestNoWriteDuringTheSweepLosesAValue(t *testing.T) {
 				s.put("k", "x", "")
 				unused := s.addUnusedValue()
 				value, write := prepare(s)
+				s.files.releases.add(filepath.Base(value)) // as if this file were a copy of a deleted one
 				reads := 0
 				s.sweepWith(func(location) error {
 					if reads == step {
@@ -191,13 +212,12 @@ func TestNoWriteDuringTheSweepLosesAValue(t *testing.T) {
 	}
 }
 
-func TestTheSweepRemovesNothingUnlessItHasReadEverything(t *testing.T) {
+func TestTheWalkRemovesNothingUnlessItHasReadEverything(t *testing.T) {
 	moveAway := func(t *testing.T, dir string) {
 		must(t, os.Rename(dir, dir+"-away"))
 		must(t, os.Mkdir(dir, 0o700))
 	}
 	for name, obstruct := range map[string]func(*testing.T, layout){
-		"a bucket is not mounted":      func(t *testing.T, dirs layout) { must(t, os.Mkdir(dirs.objects+"/photos", 0o700)) },
 		"the objects are not mounted":  func(t *testing.T, dirs layout) { moveAway(t, dirs.objects) },
 		"the versions are not mounted": func(t *testing.T, dirs layout) { moveAway(t, dirs.versions()) },
 		"versions are behind a link":   func(t *testing.T, dirs layout) { must(t, os.Symlink(t.TempDir(), dirs.versions()+"/photos")) },
@@ -207,7 +227,7 @@ func TestTheSweepRemovesNothingUnlessItHasReadEverything(t *testing.T) {
 			s := startSweepable(t, dirs)
 			value := s.addUnusedValue()
 			obstruct(t, dirs)
-			s.files.removeUnusedValues(t.Context())
+			s.files.removeReleasedValues(t.Context())
 			if !exists(value) {
 				t.Error("the value is removed")
 			}

@@ -1,0 +1,41 @@
+package fileserver
+
+import (
+	"context"
+	"runtime/pprof"
+	"time"
+)
+
+// Job is work that [Maintain] repeats in the background.
+type Job struct {
+	Name string // labels its goroutine in profiles
+	Run  func(context.Context)
+	// Delay precedes the first run, and Interval each later one.
+	Delay, Interval time.Duration
+	// Rest is the minimum time between two runs, as a multiple of the duration of the first of them.
+	Rest int
+	// Wake, if set, shortens the interval.
+	Wake <-chan struct{}
+}
+
+// repeat runs the job until ctx is done.
+func (j Job) repeat(ctx context.Context) {
+	pprof.SetGoroutineLabels(pprof.WithLabels(ctx, pprof.Labels("job", j.Name)))
+	for await(ctx, j.Delay, j.Wake) {
+		began := time.Now()
+		j.Run(ctx)
+		rest := time.Duration(j.Rest) * time.Since(began)
+		await(ctx, rest, nil)
+		j.Delay = j.Interval - rest
+	}
+}
+
+// await returns false if ctx is done.
+func await(ctx context.Context, delay time.Duration, wake <-chan struct{}) bool {
+	select {
+	case <-ctx.Done():
+	case <-time.After(delay):
+	case <-wake:
+	}
+	return ctx.Err() == nil
+}
