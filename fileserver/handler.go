@@ -74,6 +74,7 @@ type exchange struct {
 func (h *Handler) newExchange(r *http.Request) *exchange {
 	x := &exchange{Handler: h, in: r, length: r.ContentLength}
 	x.body.decoded = cmp.Or[io.ReadCloser](r.Body, http.NoBody)
+	x.body.running = &h.running
 	x.Header = r.Header
 	x.Response = make(http.Header, 8)
 	x.out = http.Response{StatusCode: http.StatusOK, Header: x.Response, Body: http.NoBody, Request: r}

@@ -28,6 +28,9 @@ func (x *exchange) putCORS() error {
 	if err != nil {
 		return err
 	}
+	if err := s3.CheckXMLLimits(document); err != nil {
+		return err
+	}
 	rules, err := cors.Parse(document)
 	if err != nil {
 		return err

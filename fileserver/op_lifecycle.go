@@ -3,6 +3,7 @@ package fileserver
 import (
 	"cmp"
 
+	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/fault"
 	"github.com/doorward/doorward/internal/lifecycle"
@@ -48,6 +49,9 @@ func (x *exchange) putLifecycle() error {
 	}
 	document, err := x.readSetting(lifecycle.MaxBytes)
 	if err != nil {
+		return err
+	}
+	if err := s3.CheckXMLLimits(document); err != nil {
 		return err
 	}
 	if _, err := lifecycle.Parse(document); err != nil {

@@ -101,16 +101,24 @@ func (x *exchange) copyPart() error {
 	})
 }
 
+// partChecksum is the first checksum among the further elements of a listed part.
+type partChecksum string
+
+// UnmarshalXML implements [xml.Unmarshaler].
+func (c *partChecksum) UnmarshalXML(d *xml.Decoder, start xml.StartElement) error {
+	if algorithm, ok := strings.CutPrefix(start.Name.Local, "Checksum"); *c != "" || !ok || !checksum.IsAlgorithm(algorithm) {
+		return d.Skip()
+	}
+	return d.DecodeElement((*string)(c), &start)
+}
+
 // parseParts reads the document of a completion.
 func parseParts(document []byte) (parts []multipart.Listed, _ error) {
 	var listed struct {
 		Part []struct {
 			PartNumber *int32
 			ETag       *string
-			Others     []struct {
-				XMLName xml.Name
-				Value   string `xml:",chardata"`
-			} `xml:",any"`
+			Checksum   partChecksum `xml:",any"`
 		}
 	}
 	if err := decodeXML(document, &listed); err != nil {
@@ -125,13 +133,7 @@ func parseParts(document []byte) (parts []multipart.Listed, _ error) {
 		case i > 0 && *p.PartNumber <= parts[i-1].Number:
 			return nil, fault.BadRequest("InvalidPartOrder", "The parts must be listed once each, in ascending order.")
 		}
-		part := multipart.Listed{Number: *p.PartNumber, ETag: *p.ETag}
-		for _, other := range p.Others {
-			if algorithm, ok := strings.CutPrefix(other.XMLName.Local, "Checksum"); ok && checksum.IsAlgorithm(algorithm) {
-				part.Checksum = cmp.Or(part.Checksum, other.Value)
-			}
-		}
-		parts = append(parts, part)
+		parts = append(parts, multipart.Listed{Number: *p.PartNumber, ETag: *p.ETag, Checksum: string(p.Checksum)})
 	}
 	if parts == nil {
 		return nil, fault.MalformedXML("A completion needs at least one part.")

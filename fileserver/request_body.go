@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"crypto/md5"
 	"encoding/base64"
-	"encoding/xml"
 	"fmt"
 	"io"
 	"net/http"
 	"strings"
+	"sync/atomic"
 
+	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/fileserver/internal/checksum"
 	"github.com/doorward/doorward/fileserver/internal/fault"
@@ -26,11 +27,15 @@ const (
 type requestBody struct {
 	decoded io.Reader
 	failure error
+	running *atomic.Int32 // [Handler.running]
 }
 
-// Read implements [io.Reader].
+// Read implements [io.Reader]. A request that waits for its client occupies no thread, so it gives up its slot. It gets
+// the slot back even above the limit.
 func (b *requestBody) Read(p []byte) (int, error) {
+	b.running.Add(-1)
 	n, err := b.decoded.Read(p)
+	b.running.Add(1)
 	if err == nil || err == io.EOF {
 		return n, err
 	}
@@ -172,7 +177,7 @@ func (x *exchange) decodeSetting(value any) error {
 }
 
 func decodeXML(document []byte, value any) error {
-	if err := xml.Unmarshal(document, value); err != nil {
+	if err := s3.DecodeXML(document, value); err != nil {
 		return fault.MalformedXML(fmt.Sprintf("The document is invalid: %.200v", err))
 	}
 	return nil

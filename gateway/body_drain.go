@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"github.com/doorward/doorward/authz/sigv4"
 )
 
 const (
@@ -31,10 +33,17 @@ type upload struct {
 	whole    atomic.Bool  // the body was read to EOF
 	flow     *flow        // the bandwidth limit; nil if unlimited
 	answered atomic.Bool  // the response was sent; further bytes are discarded and bypass flow
+
+	// For the [bodyWatcher]:
+	waits         atomic.Int64 // counts the starts and the ends of reads, so it is odd during one
+	isConfirmable atomic.Bool  // this is authorized object content, and no confirmation is running
+	endedBy       atomic.Pointer[sigv4.Error]
 }
 
 func (u *upload) Read(b []byte) (int, error) {
+	u.waits.Add(1)
 	n, err := u.from.Read(b)
+	u.waits.Add(1)
 	u.read.Add(int64(n))
 	if err != nil {
 		u.whole.Store(err == io.EOF)

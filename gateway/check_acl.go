@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"encoding/xml"
 	"net/http"
 	"strings"
 
@@ -132,7 +131,7 @@ func reachOfDocument(document []byte) (reach aclReach, err error) {
 			Permission string
 		} `xml:"AccessControlList>Grant"`
 	}
-	if xml.Unmarshal(document, &acl) != nil {
+	if s3.DecodeXML(document, &acl) != nil {
 		return otherReach, errMalformedACL
 	}
 	for _, g := range acl.Grants {

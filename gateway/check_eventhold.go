@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"bytes"
-	"encoding/xml"
 	"slices"
 	"strings"
 
@@ -28,7 +27,7 @@ func hasEventHold(document []byte) bool {
 		Duration *struct{} `xml:"EventHoldDuration"`
 		Default  *struct{} `xml:"Rule>DefaultRetention>DefaultEventHold"`
 	}
-	if xml.Unmarshal(document, &lock) != nil { // the server's parser may accept it
+	if s3.DecodeXML(document, &lock) != nil { // the server's parser may accept it
 		return bytes.Contains(document, []byte("EventHold"))
 	}
 	isOn := func(state string) bool { return state != "" && !strings.EqualFold(state, "OFF") }

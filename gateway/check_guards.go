@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"bytes"
-	"encoding/xml"
 	"errors"
 	"io"
 	"net/http"
@@ -95,7 +94,7 @@ func (x *exchange) checkBucketTags() error {
 	var configuration struct {
 		Tags []struct{} `xml:"Tags>Tag"`
 	}
-	if xml.Unmarshal(document, &configuration) != nil || len(configuration.Tags) == 0 {
+	if s3.DecodeXML(document, &configuration) != nil || len(configuration.Tags) == 0 {
 		return nil // the backend reports a malformed document
 	}
 	err = x.guard.CheckFeature(compat.BucketTags, "Tags")

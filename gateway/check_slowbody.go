@@ -97,7 +97,15 @@ func (x *exchange) confirm(ctx context.Context) error {
 	return errUnconfirmed
 }
 
-// downloadInterval is the time between two confirmations of a running download.
+// findRevocation returns the client's error if the request's credential is known to be revoked.
+func (x *exchange) findRevocation(ctx context.Context) *sigv4.Error {
+	if e, ok := errors.AsType[*sigv4.Error](x.confirm(ctx)); ok && e.Code == iam.AccessDenied && e != errOwnerChanged {
+		return e
+	}
+	return nil
+}
+
+// downloadInterval is the time between two confirmations of a running download, or of a stalled upload.
 const downloadInterval = 5 * time.Second
 
 // watchDownload breaks the response once its credential is revoked. An unavailable sidecar breaks nothing.
@@ -107,7 +115,7 @@ func (x *exchange) watchDownload() (stop func()) {
 	timer := time.AfterFunc(downloadInterval, func() {
 		defer close(done)
 		for ctx.Err() == nil {
-			if e, ok := errors.AsType[*sigv4.Error](x.confirm(ctx)); ok && e.Code == iam.AccessDenied && e != errOwnerChanged {
+			if x.findRevocation(ctx) != nil {
 				_ = http.NewResponseController(x.out).SetWriteDeadline(time.Unix(1, 0)) // also fails a blocked write or splice
 				return
 			}

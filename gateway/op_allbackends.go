@@ -16,6 +16,7 @@ import (
 	"time"
 
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/gateway/s3list"
 	"github.com/doorward/doorward/iam"
 )
@@ -166,7 +167,7 @@ func (x *exchange) translateRegion() error {
 			Inner []byte `xml:",innerxml"`
 		}
 	}
-	if len(bytes.TrimSpace(x.document)) > 0 && xml.Unmarshal(x.document, &c) != nil {
+	if len(bytes.TrimSpace(x.document)) > 0 && s3.DecodeXML(x.document, &c) != nil {
 		return newS3Error("MalformedXML", http.StatusBadRequest, "The document is not well-formed.")
 	}
 	c.Location = region

@@ -44,7 +44,7 @@ func removePartChecksums(list []byte) ([]byte, error) {
 		XMLName xml.Name
 		Parts   []struct{ PartNumber, ETag string } `xml:"Part"`
 	}
-	if xml.Unmarshal(list, &completion) != nil {
+	if s3.DecodeXML(list, &completion) != nil {
 		return nil, newS3Error(s3.MalformedXML, http.StatusBadRequest, "The list of parts is not well-formed XML.")
 	}
 	completion.XMLName = xml.Name{Space: "http://s3.amazonaws.com/doc/2006-03-01/", Local: "CompleteMultipartUpload"}

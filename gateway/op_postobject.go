@@ -132,7 +132,7 @@ func taggingHeader(document string) (string, error) {
 	var tagging struct {
 		Tags []struct{ Key, Value string } `xml:"TagSet>Tag"`
 	}
-	if err := xml.Unmarshal([]byte(document), &tagging); err != nil {
+	if err := s3.DecodeXML([]byte(document), &tagging); err != nil {
 		return "", newS3Error("MalformedXML", http.StatusBadRequest, "The form field tagging is not well-formed.")
 	}
 	var pairs []string

@@ -207,6 +207,9 @@ func (x *exchange) mapQueryError(err error) error {
 
 // writeError responds with an S3 error.
 func (x *exchange) writeError(err error) {
+	if x.body != nil && x.body.endedBy.Load() != nil {
+		err = x.rejectUpload(x.body.endedBy.Load())
+	}
 	if errors.Is(err, context.Canceled) && x.in.Context().Err() != nil {
 		x.record.Broken = true
 		panic(http.ErrAbortHandler)

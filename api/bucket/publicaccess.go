@@ -24,7 +24,7 @@ func putPublicAccess(c *call.Call, b Bucket, body []byte) (iam.Command, s3Answer
 	if err := checkPolicyOwner(c, b); err != nil {
 		return nil, s3Answer{}, err
 	}
-	if err := xml.Unmarshal(body, &block); err != nil {
+	if err := s3.DecodeXML(body, &block); err != nil {
 		return nil, s3Answer{}, iam.Errorf(s3.MalformedXML, "The XML you provided was not well-formed or did not validate against our published schema: %w", err)
 	}
 	own, _ := OwnPolicy(b.Policy)

@@ -31,6 +31,9 @@ var bucketElements = map[string]bool{"TargetBucket": true, "Bucket": true, "Buck
 // Targets returns the buckets that the document of such an operation names. MinIO's own target ARNs are skipped, because only
 // its administrator can define them.
 func Targets(document []byte) (names []string, err error) {
+	if err := CheckXMLLimits(document); err != nil {
+		return nil, err
+	}
 	d := xml.NewDecoder(bytes.NewReader(document))
 	for open := [][]byte{nil}; ; { // the text of each open element; elements can be nested
 		last := len(open) - 1

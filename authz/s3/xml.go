@@ -35,6 +35,9 @@ func parseXML(body []byte, root string) (*element, error) {
 	if len(body) > maxXMLBytes {
 		return nil, iam.Errorf(MalformedXML, "document has %d bytes; the limit is %d", len(body), maxXMLBytes)
 	}
+	if err := CheckXMLLimits(body); err != nil {
+		return nil, err
+	}
 	p := xmlParser{decoder: xml.NewDecoder(bytes.NewReader(bytes.TrimPrefix(body, []byte("\ufeff"))))}
 	start, err := p.prolog()
 	if err != nil {

@@ -25,6 +25,9 @@ var errMalformedRules = &sigv4.Error{Code: "MalformedXML", Status: http.StatusBa
 // the built-in server would reject.
 func (d *Dialect) CheckLifecycle(document []byte) error {
 	const operation = s3.OpPutBucketLifecycleConfiguration
+	if s3.CheckXMLLimits(document) != nil {
+		return errMalformedRules
+	}
 	if d.Product == compat.BuiltIn {
 		_, err := lifecycle.Parse(document)
 		return err
