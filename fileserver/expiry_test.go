@@ -25,3 +25,15 @@ func TestVersionsFirstExpireAnHourAfterTheStart(t *testing.T) {
 		}
 	})
 }
+
+func TestSweepsTakeAtMostATwentiethOfTheTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start, files := time.Now(), expiringBackend{runs: make(chan time.Time)}
+		go sweepHourly(t.Context(), files)
+		time.Sleep(2 * time.Hour) // the first sweep waits for this test
+		<-files.runs
+		if got := (<-files.runs).Sub(start); got != 21*time.Hour {
+			t.Errorf("the second sweep began after %v", got)
+		}
+	})
+}

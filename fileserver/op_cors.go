@@ -2,6 +2,7 @@ package fileserver
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -17,10 +18,15 @@ const announcedMethod = "Access-Control-Request-Method"
 
 func (x *exchange) getCORS() error {
 	document, err := x.requireSetting(call.CORS, fault.NoCORS)
-	if err == nil {
-		x.writeXML(document)
+	if err != nil {
+		return err
 	}
-	return err
+	rules, err := cors.Parse(document)
+	if err != nil {
+		return fmt.Errorf("the stored CORS rules of %s are damaged: %v", x.Bucket, err)
+	}
+	x.writeXML(rules.Encode())
+	return nil
 }
 
 func (x *exchange) putCORS() error {
@@ -28,7 +34,7 @@ func (x *exchange) putCORS() error {
 	if err != nil {
 		return err
 	}
-	if err := s3.CheckXMLLimits(document); err != nil {
+	if err := s3.CheckWholeXML(document); err != nil {
 		return err
 	}
 	rules, err := cors.Parse(document)

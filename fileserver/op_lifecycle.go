@@ -2,8 +2,10 @@ package fileserver
 
 import (
 	"cmp"
+	"fmt"
+	"net/http"
 
-	"github.com/doorward/doorward/authz/s3"
+	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/fault"
 	"github.com/doorward/doorward/internal/lifecycle"
@@ -31,8 +33,12 @@ func (x *exchange) getLifecycle() error {
 	if stored.Document == nil {
 		return fault.NoLifecycle.For(x.Bucket)
 	}
+	document, err := lifecycle.Rewrite(stored.Document)
+	if err != nil {
+		return fmt.Errorf("the stored lifecycle rules of %s are damaged: %v", x.Bucket, err)
+	}
 	x.set(transitionHeader, stored.TransitionMinimum)
-	x.writeXML(stored.Document)
+	x.writeXML(document)
 	return nil
 }
 
@@ -47,14 +53,12 @@ func (x *exchange) putLifecycle() error {
 	if err != nil {
 		return err
 	}
-	document, err := x.readSetting(lifecycle.MaxBytes)
+	document, err := x.readSetting(lifecycle.MaxRequestBytes)
 	if err != nil {
 		return err
 	}
-	if err := s3.CheckXMLLimits(document); err != nil {
-		return err
-	}
-	if _, err := lifecycle.Parse(document); err != nil {
+	document, err = lifecycle.Accept(document)
+	if err != nil {
 		return err
 	}
 	wanted := call.Lifecycle{Document: document, TransitionMinimum: cmp.Or(minimum, defaultTransition)}
@@ -70,4 +74,11 @@ func (x *exchange) deleteLifecycle() error {
 		return errNoLifecycle
 	}
 	return x.noContent(x.files.Versioning().WriteLifecycle(x.Bucket, call.Lifecycle{}))
+}
+
+// setExpiration omits a date that the header's format cannot have.
+func setExpiration(response http.Header, e call.Expiration) {
+	if !e.Date.IsZero() && e.Date.Year() <= 9999 {
+		response.Set("X-Amz-Expiration", fmt.Sprintf(`expiry-date="%s", rule-id="%s"`, e.Date.Format(http.TimeFormat), sigv4.AppendEscaped(nil, e.Rule, false)))
+	}
 }

@@ -176,6 +176,7 @@ func (x *exchange) completeUpload() error {
 			return nil, err
 		}
 		setVersions(r, o.Version, "")
+		setExpiration(r.Response, o.Expiration)
 		d := newDocument("CompleteMultipartUploadResult")
 		d.add("Location", location)
 		d.add("Bucket", r.Bucket)

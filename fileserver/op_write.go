@@ -34,6 +34,7 @@ func (x *exchange) putObject() error {
 	x.set(versionHeader, o.Version)
 	x.set("X-Amz-Object-Size", strconv.FormatInt(body.Size, 10))
 	x.setChecksum(o.Checksum)
+	setExpiration(x.Response, o.Expiration)
 	return nil
 }
 
@@ -67,6 +68,7 @@ func (x *exchange) copyObject() error {
 			return nil, err
 		}
 		setVersions(r, o.Version, c.Source.Version)
+		setExpiration(r.Response, o.Expiration)
 		d := newDocument("CopyObjectResult")
 		d.addTime("LastModified", o.Modified)
 		addStored(d, o)

@@ -3,6 +3,7 @@ package s3
 import (
 	"bytes"
 	"encoding/xml"
+	"io"
 
 	"github.com/doorward/doorward/iam"
 )
@@ -92,4 +93,30 @@ func measureTag(text []byte) int {
 		}
 	}
 	return len(text)
+}
+
+// CheckWholeXML is [CheckXMLLimits] for a document that is stored. It also rejects the text and the further elements around the
+// root, which [xml.Unmarshal] ignores.
+func CheckWholeXML(document []byte) error {
+	if err := CheckXMLLimits(document); err != nil {
+		return err
+	}
+	decoder := xml.NewDecoder(bytes.NewReader(bytes.TrimPrefix(document, []byte("\ufeff"))))
+	for hasRoot := false; ; {
+		token, err := decoder.Token()
+		text, _ := token.(xml.CharData)
+		_, isElement := token.(xml.StartElement)
+		switch {
+		case err == io.EOF:
+			return nil
+		case !blank(text), isElement && hasRoot:
+			return iam.Errorf(MalformedXML, "document has content outside its root")
+		case isElement:
+			hasRoot = true
+			err = decoder.Skip()
+		}
+		if err != nil {
+			return iam.Errorf(MalformedXML, "document is not well-formed: %.200v", err)
+		}
+	}
 }

@@ -35,7 +35,7 @@ func (b *Backend) CompleteUpload(r *call.Request, in *multipart.Completion) (*ca
 	if err != nil {
 		return nil, explain(err)
 	}
-	return created.summarize(), nil
+	return b.summarizeWrite(r, created), nil
 }
 
 // findCompleted returns the object if an earlier attempt of this completion has created it.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/modeltest"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
 	"github.com/doorward/doorward/internal/tier"
@@ -32,6 +33,12 @@ func TestModel(t *testing.T) {
 	forEachStore(t, func(t *testing.T, dirs layout) {
 		s := startWithClock(t, dirs)
 		expire := func(bucket string, age time.Duration) { s.in(bucket).expire(age) }
-		modeltest.Run(t, modeltest.Server{Client: s.simple, Clock: s.clock, ExpireVersions: expire})
+		s.files.guard = nil
+		applyRules := func(bucket, document string) {
+			must(t, s.files.WriteLifecycle(bucket, call.Lifecycle{Document: []byte(document), TransitionMinimum: "any"}))
+			s.files.Sweep(s.ctx)
+			must(t, s.files.WriteLifecycle(bucket, call.Lifecycle{}))
+		}
+		modeltest.Run(t, modeltest.Server{Client: s.simple, Clock: s.clock, ExpireVersions: expire, ApplyRules: applyRules})
 	})
 }

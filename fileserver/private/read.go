@@ -21,6 +21,7 @@ func (b *Backend) OpenObject(r *call.Request) (*call.Object, error) {
 	o.Description = f.attributes.decodeDescription()
 	o.Version = cmp.Or(r.Version, o.Version)
 	o.PartEnds = f.origin().Parts
+	o.Expiration = b.announceExpiration(r.Name, f)
 	o.File = content
 	o.NewVerify = func(start, length int64) download.Verify { return b.newVerify(f, content, start, length) }
 	return o, nil

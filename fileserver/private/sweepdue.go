@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/internal/lifecycle"
 )
 
@@ -26,11 +27,33 @@ func (s *sweep) isDue(object location, version *file, newer []string) (bool, err
 }
 
 func (s *sweep) isObjectDue(current *file) (bool, error) {
-	if current.isFolder() && !isEmptyFolder(current.path()) {
-		return false, nil
+	expiration, err := s.findExpiration(s.rules, current)
+	if expiration.Date.IsZero() {
+		return false, err
+	}
+	return s.isDueByRule(current.key, func(r lifecycle.Rule, now time.Time) bool { return hasExpired(expiration.since, r.Days, now) }), nil
+}
+
+// expiration is that of a current object, whose age counts from since.
+type expiration struct {
+	call.Expiration
+	since time.Time
+}
+
+// findExpiration returns the zero value if no rule expires a current object.
+func (b *Backend) findExpiration(rules lifecycle.Rules, current *file) (none expiration, _ error) {
+	if current.isFolder() {
+		bucket, err := b.loadSettings(current.location)
+		if err != nil || bucket.hasHistory || !isEmptyFolder(current.path()) {
+			return none, err
+		}
 	}
 	since, err := current.readStart(current.modified())
-	return err == nil && s.isDueByRule(current.key, func(r lifecycle.Rule, now time.Time) bool { return hasExpired(since, r.Days, now) }), err
+	date, id, ok := rules.FindExpiration(current.key, since)
+	if err != nil || !ok {
+		return none, err
+	}
+	return expiration{call.Expiration{Date: date, Rule: id}, since}, nil
 }
 
 // isMarkerDue holds only if a current delete marker hides no version.
@@ -42,7 +65,13 @@ func (s *sweep) isMarkerDue(marker *file) (bool, error) {
 	if ids, err := s.noncurrentIDs(marker); err != nil || len(ids) > 0 {
 		return false, err
 	}
-	return marker.modified().Before(s.cutoff) || s.isDueByRule(marker.key, func(r lifecycle.Rule, _ time.Time) bool { return r.ExpiredObjectDeleteMarker }), nil
+	if marker.modified().Before(s.cutoff) {
+		return true, nil
+	}
+	since, err := marker.readStart(marker.modified())
+	return err == nil && s.isDueByRule(marker.key, func(r lifecycle.Rule, now time.Time) bool {
+		return r.ExpiredObjectDeleteMarker || hasExpired(since, r.Days, now)
+	}), err
 }
 
 func (s *sweep) isOldVersionDue(object location, version *file, newer []string) (bool, error) {
@@ -141,7 +170,7 @@ func (s *sweep) loadRules() (hasChanged bool) {
 	s.document = stored.Document
 	s.rules = nil
 	if err == nil && stored.Document != nil {
-		s.rules, err = lifecycle.Parse(stored.Document)
+		s.rules, err = lifecycle.ParseStored(stored.Document)
 	}
 	s.recordFailure(lifecycleFile, ignoreMissing(err))
 	return true

@@ -20,7 +20,7 @@ func (b *Backend) PutObject(r *call.Request, d call.Description, body payload.Bo
 	if err != nil {
 		return nil, explain(err)
 	}
-	return f.summarize(), nil
+	return b.summarizeWrite(r, f), nil
 }
 
 // encodeDescription returns the attributes that the headers of a request set.

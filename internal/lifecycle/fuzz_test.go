@@ -48,6 +48,12 @@ func FuzzParse(f *testing.F) {
 			}
 			return
 		}
+		stored, _ := Accept(document)
+		want, _ := ParseStored(document)
+		returned, _ := Rewrite(stored)
+		if got, err := ParseStored(returned); err != nil || len(stored) > MaxBytes || len(got) != len(rules) || !slices.Equal(got, want) {
+			t.Fatalf("%+v is returned as %+v, %v", want, got, err)
+		}
 		if formatted := format(rules); len(formatted) <= MaxBytes {
 			if again, err := Parse(formatted); err != nil || !slices.Equal(again, rules) {
 				t.Fatalf("%+v became %+v, %v", rules, again, err)
@@ -75,6 +81,17 @@ func TestParseReturnsTheWrittenRulesAndIgnoresNoElement(t *testing.T) {
 		document := format(want)
 		if got, err := Parse(document); err != nil || !slices.Equal(got, want) {
 			t.Fatalf("got %+v, %v", got, err)
+		}
+		returned, _ := Rewrite(document)
+		named, err := Parse(returned)
+		for i := range named {
+			if named[i].ID == "" {
+				t.Fatalf("a rule has no ID: %s", returned)
+			}
+			named[i].ID = ""
+		}
+		if err != nil || !slices.Equal(named, want) {
+			t.Fatalf("%s has %+v, %v", returned, named, err)
 		}
 		parts := strings.Split(string(document), "</")
 		parts[rapid.IntRange(0, len(parts)-2).Draw(t, "place")] += "<Tag/>"

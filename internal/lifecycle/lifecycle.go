@@ -15,7 +15,7 @@ type Rule struct {
 	Enabled bool
 	Prefix  string
 
-	Days                      int  // of a current object
+	Days                      int  // of a current object, and of a delete marker that is the only version of its key
 	ExpiredObjectDeleteMarker bool // removes a delete marker that is the only version of its key
 	NoncurrentDays            int  // of an old version
 	NewerNoncurrentVersions   int  // the number of the newest old versions that NoncurrentDays spares
@@ -46,6 +46,17 @@ func (r Rule) Actions() (actions []s3.Action) {
 		actions = append(actions, s3.AbortMultipartUpload)
 	}
 	return actions
+}
+
+// FindExpiration returns when the first rule expires a current object whose age counts from since. ok is false if none does.
+func (rules Rules) FindExpiration(key string, since time.Time) (date time.Time, id string, ok bool) {
+	var days int
+	for _, r := range rules {
+		if r.Covers(key) && r.Days > 0 && (!ok || r.Days < days) {
+			days, id, ok = r.Days, r.ID, true
+		}
+	}
+	return Expiration(since, days), id, ok
 }
 
 // Expiration returns the first midnight UTC that is more than a number of days after since.

@@ -31,6 +31,9 @@ var invalid = map[string]struct {
 }{
 	"no document":           {nil, malformedXML},
 	"another root":          {[]byte("<CORSConfiguration><Rule>" + enabled + oneDay + "</Rule></CORSConfiguration>"), malformedXML},
+	"text before the root":  {append([]byte("x"), configuration(enabled+oneDay)...), malformedXML},
+	"text after the root":   {append(configuration(enabled+oneDay), '<'), malformedXML},
+	"two documents":         {slices.Repeat(configuration(enabled+oneDay), 2), malformedXML},
 	"no rule":               {[]byte("<LifecycleConfiguration/>"), malformedXML},
 	"too large":             {configuration(enabled + oneDay + strings.Repeat(" ", MaxBytes)), "MaxMessageLengthExceeded"},
 	"a lowercase status":    {configuration("<Status>enabled</Status>" + oneDay), malformedXML},
@@ -45,7 +48,7 @@ var invalid = map[string]struct {
 	"days that overflow":    {configuration(enabled + "<Expiration><Days>4294967297</Days></Expiration>"), malformedXML},
 	"an empty expiration":   {configuration(enabled + "<Expiration/>"), malformedXML},
 	"days and markers":      {configuration(enabled + "<Expiration><Days>1</Days><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>"), malformedXML},
-	"versions without days": {configuration(enabled + noncurrent("<NewerNoncurrentVersions>1</NewerNoncurrentVersions>")), sigv4.InvalidArgument},
+	"versions without days": {configuration(enabled + noncurrent("<NewerNoncurrentVersions>1</NewerNoncurrentVersions>")), sigv4.NotImplemented},
 	"101 versions":          {configuration(enabled + noncurrent("<NoncurrentDays>1</NoncurrentDays><NewerNoncurrentVersions>101</NewerNoncurrentVersions>")), sigv4.InvalidArgument},
 	"negative versions":     {configuration(enabled + noncurrent("<NoncurrentDays>1</NoncurrentDays><NewerNoncurrentVersions>-1</NewerNoncurrentVersions>")), sigv4.InvalidArgument},
 	"uploads without days":  {configuration(enabled + "<AbortIncompleteMultipartUpload/>"), sigv4.InvalidArgument},

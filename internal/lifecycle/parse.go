@@ -10,12 +10,17 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 )
 
-// MaxBytes limits the document of a bucket.
-const MaxBytes = 64 << 10
+const (
+	// MaxBytes limits the stored document of a bucket.
+	MaxBytes = 64 << 10
+	// MaxRequestBytes leaves room for the generated IDs, which a client can send back.
+	MaxRequestBytes = 2 * MaxBytes
+)
 
 // S3's limits.
 const (
@@ -37,11 +42,58 @@ var supported = map[string][]string{
 	"AbortIncompleteMultipartUpload": {"DaysAfterInitiation"},
 }
 
-// Parse returns the rules of a LifecycleConfiguration. Each error is a [*sigv4.Error] for the client; see also [IsUnsupported].
+var errTooLarge = reject("MaxMessageLengthExceeded", "The lifecycle rules of a bucket can have at most %d bytes.", MaxBytes)
+
+// Parse returns the rules of a new LifecycleConfiguration. Each error is a [*sigv4.Error] for the client; see also [IsUnsupported].
 func Parse(document []byte) (Rules, error) {
-	if len(document) > MaxBytes {
-		return nil, reject("MaxMessageLengthExceeded", "The lifecycle rules of a bucket can have at most %d bytes.", MaxBytes)
+	c, _, err := accept(document)
+	return c.convert(), err
+}
+
+// Accept is [Parse], but returns the document to store.
+func Accept(document []byte) ([]byte, error) {
+	_, stored, err := accept(document)
+	return stored, err
+}
+
+func accept(document []byte) (_ configurationXML, stored []byte, _ error) {
+	if len(document) > MaxRequestBytes {
+		return nil, nil, errTooLarge
 	}
+	if err := s3.CheckWholeXML(document); err != nil {
+		return nil, nil, reject(malformedXML, "The document is not one well-formed LifecycleConfiguration in UTF-8.")
+	}
+	c, err := decode(document)
+	if err != nil {
+		return nil, nil, err
+	}
+	stripped := c.withoutGeneratedIDs()
+	stored = stripped.encode("")
+	switch isWithin := len(document) <= MaxBytes; {
+	case len(stored) <= MaxBytes && (isWithin || !slices.Equal(stripped, c)):
+		return c, stored, nil
+	case isWithin: // escaping has made it longer
+		return c, document, nil
+	}
+	return nil, nil, errTooLarge
+}
+
+// ParseStored returns the rules of a document that a server has accepted, each with an ID. It ignores what is outside the root.
+func ParseStored(document []byte) (Rules, error) {
+	c, err := decode(document)
+	return c.withIDs().convert(), err
+}
+
+// Rewrite returns the rules of [ParseStored] as a document for a client.
+func Rewrite(stored []byte) ([]byte, error) {
+	c, err := decode(stored)
+	if err != nil {
+		return nil, err
+	}
+	return append([]byte(xml.Header), c.withIDs().encode("http://s3.amazonaws.com/doc/2006-03-01/")...), nil
+}
+
+func decode(document []byte) (configurationXML, error) {
 	var root element
 	if err := xml.Unmarshal(document, &root); err != nil || root.XMLName.Local != "LifecycleConfiguration" {
 		return nil, reject(malformedXML, "The document is not a well-formed LifecycleConfiguration in UTF-8.")
@@ -56,17 +108,15 @@ func Parse(document []byte) (Rules, error) {
 	if n := len(parsed.Rule); n == 0 || n > maxRules {
 		return nil, reject(malformedXML, "The document has %d lifecycle rules, but a bucket can have 1 to %d.", n, maxRules)
 	}
-	var rules Rules
-	for _, r := range parsed.Rule {
+	for i, r := range parsed.Rule {
 		if err := r.validate(); err != nil {
 			return nil, err
 		}
-		if r.ID != "" && slices.ContainsFunc(rules, func(other Rule) bool { return other.ID == r.ID }) {
+		if r.ID != "" && slices.ContainsFunc(parsed.Rule[:i], func(other ruleXML) bool { return other.ID == r.ID }) {
 			return nil, reject(sigv4.InvalidArgument, "Rule ID must be unique, but several rules have the ID %q.", r.ID)
 		}
-		rules = append(rules, r.convert())
 	}
-	return rules, nil
+	return parsed.Rule, nil
 }
 
 // IsUnsupported reports whether [Parse] has found an element that the file server does not apply. That error has the status 501.
@@ -77,6 +127,11 @@ func IsUnsupported(err error) bool {
 
 func reject(code iam.Code, format string, values ...any) error {
 	return &sigv4.Error{Code: code, Status: http.StatusBadRequest, Message: fmt.Sprintf(format, values...)}
+}
+
+func newUnsupportedError(feature string) error {
+	return &sigv4.Error{Code: sigv4.NotImplemented, Status: http.StatusNotImplemented, Message: fmt.Sprintf(
+		"The S3 server does not support %s. Its lifecycle rules select by prefix, and delete after a number of days.", feature)}
 }
 
 // element is an XML element with any content.
@@ -96,8 +151,7 @@ func (e *element) check() error {
 	for _, child := range e.Children {
 		inner := child.XMLName.Local
 		if !slices.Contains(supported[name], inner) {
-			return &sigv4.Error{Code: sigv4.NotImplemented, Status: http.StatusNotImplemented, Message: fmt.Sprintf(
-				"The S3 server does not support %.64s in %s. Its lifecycle rules select by prefix, and delete after a number of days.", inner, name)}
+			return newUnsupportedError(fmt.Sprintf("%.64s in %s", inner, name))
 		}
 		if seen[inner] && inner != "Rule" {
 			return reject(malformedXML, "%s has more than one %s.", name, inner)
@@ -112,15 +166,16 @@ func (e *element) check() error {
 
 // ruleXML is a rule as its document has it. A missing element is nil.
 type ruleXML struct {
-	ID, Status string
+	ID         string `xml:",omitempty"`
+	Status     string
 	Prefix     *string
-	Filter     *struct{ Prefix string }
+	Filter     *struct{ Prefix *string }
 	Expiration *struct {
 		Days                      *int32
 		ExpiredObjectDeleteMarker *bool
 	}
-	Noncurrent *struct{ NoncurrentDays, NewerNoncurrentVersions int32 } `xml:"NoncurrentVersionExpiration"`
-	Abort      *struct{ DaysAfterInitiation int32 }                     `xml:"AbortIncompleteMultipartUpload"`
+	Noncurrent *struct{ NoncurrentDays, NewerNoncurrentVersions *int32 } `xml:"NoncurrentVersionExpiration"`
+	Abort      *struct{ DaysAfterInitiation int32 }                      `xml:"AbortIncompleteMultipartUpload"`
 }
 
 func (r *ruleXML) validate() error {
@@ -141,6 +196,8 @@ func (r *ruleXML) validate() error {
 		return reject(sigv4.InvalidArgument, notPositive, "Days", "Expiration")
 	case r.Expiration != nil && r.Expiration.Days == nil && r.Expiration.ExpiredObjectDeleteMarker == nil, rule.Days > 0 && rule.ExpiredObjectDeleteMarker:
 		return reject(malformedXML, "An Expiration needs either Days or ExpiredObjectDeleteMarker.")
+	case rule.NewerNoncurrentVersions > 0 && r.Noncurrent.NoncurrentDays == nil:
+		return newUnsupportedError("NewerNoncurrentVersions without NoncurrentDays")
 	case r.Noncurrent != nil && rule.NoncurrentDays <= 0:
 		return reject(sigv4.InvalidArgument, notPositive, "NoncurrentDays", "NoncurrentVersionExpiration")
 	case rule.NewerNoncurrentVersions < 0 || rule.NewerNoncurrentVersions > maxNewerVersions:
@@ -155,11 +212,11 @@ func (r *ruleXML) convert() Rule {
 	return Rule{
 		ID:                        r.ID,
 		Enabled:                   r.Status == "Enabled",
-		Prefix:                    cmp.Or(orZero(r.Prefix), orZero(r.Filter).Prefix),
+		Prefix:                    cmp.Or(orZero(r.Prefix), orZero(orZero(r.Filter).Prefix)),
 		Days:                      int(orZero(orZero(r.Expiration).Days)),
 		ExpiredObjectDeleteMarker: orZero(orZero(r.Expiration).ExpiredObjectDeleteMarker),
-		NoncurrentDays:            int(orZero(r.Noncurrent).NoncurrentDays),
-		NewerNoncurrentVersions:   int(orZero(r.Noncurrent).NewerNoncurrentVersions),
+		NoncurrentDays:            int(orZero(orZero(r.Noncurrent).NoncurrentDays)),
+		NewerNoncurrentVersions:   int(orZero(orZero(r.Noncurrent).NewerNoncurrentVersions)),
 		UploadDays:                int(orZero(r.Abort).DaysAfterInitiation),
 	}
 }

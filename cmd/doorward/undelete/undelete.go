@@ -125,7 +125,7 @@ func ReadExpirations(ctx context.Context, b Bucket) (lifecycle.Rules, error) {
 	if err != nil {
 		return nil, err
 	}
-	rules, err := lifecycle.Parse(document)
+	rules, err := lifecycle.ParseStored(document)
 	if lifecycle.IsUnsupported(err) {
 		err = errors.New("the rules do more than delete by prefix and age")
 	}

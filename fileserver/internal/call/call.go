@@ -70,6 +70,12 @@ type Lifecycle struct {
 	TransitionMinimum string // one of S3's two words
 }
 
+// Expiration is when a lifecycle rule will delete an object. The zero value means that none will.
+type Expiration struct {
+	Date time.Time
+	Rule string // its ID
+}
+
 // OwnerEnforced is the default of [Ownership].
 const OwnerEnforced = "BucketOwnerEnforced"
 
@@ -96,13 +102,14 @@ type Description struct {
 // Object describes a stored object, version or delete marker.
 type Object struct {
 	Description
-	ETag     string
-	Version  string // empty if the response has no version ID
-	Size     int64
-	Modified time.Time
-	Checksum checksum.Sum
-	IsMarker bool
-	PartEnds []int64 // the offset at which each part ends; nil for a single part
+	ETag       string
+	Version    string // empty if the response has no version ID
+	Size       int64
+	Modified   time.Time
+	Checksum   checksum.Sum
+	IsMarker   bool
+	PartEnds   []int64 // the offset at which each part ends; nil for a single part
+	Expiration Expiration
 
 	File *os.File // the caller closes it
 	// NewVerify returns the verification of a range of the file. It and its result can be nil.

@@ -22,6 +22,7 @@ const (
 
 // Rule allows requests from origins.
 type Rule struct {
+	ID                                                        string `xml:",omitempty"`
 	AllowedOrigin, AllowedMethod, AllowedHeader, ExposeHeader []string
 	MaxAgeSeconds                                             *int32
 }
@@ -39,6 +40,15 @@ func Parse(document []byte) (Rules, error) {
 		return nil, fault.MalformedXML("The CORS rules are invalid: " + err.Error())
 	}
 	return parsed.CORSRule, nil
+}
+
+// Encode returns the document for a client.
+func (rules Rules) Encode() []byte {
+	text, _ := xml.Marshal(struct { // strings and numbers always have an encoding
+		XMLName  xml.Name `xml:"http://s3.amazonaws.com/doc/2006-03-01/ CORSConfiguration"`
+		CORSRule Rules
+	}{CORSRule: rules})
+	return append([]byte(xml.Header), text...)
 }
 
 // IsMethod reports whether a rule can allow a method.

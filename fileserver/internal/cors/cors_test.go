@@ -2,6 +2,7 @@ package cors
 
 import (
 	"net/http"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,9 +21,12 @@ func TestAWildcardMatchesAsARegularExpressionWould(t *testing.T) {
 }
 
 func FuzzRules(f *testing.F) {
-	f.Add([]byte(`<CORSConfiguration><CORSRule><AllowedOrigin>https://*.a</AllowedOrigin><AllowedMethod>GET</AllowedMethod></CORSRule></CORSConfiguration>`), "https://b.a")
+	f.Add([]byte(`<CORSConfiguration><CORSRule><ID>a</ID><AllowedHeader/><MaxAgeSeconds>0</MaxAgeSeconds><AllowedOrigin>https://*.a</AllowedOrigin><AllowedMethod>GET</AllowedMethod></CORSRule></CORSConfiguration>`), "https://b.a")
 	f.Fuzz(func(t *testing.T, document []byte, origin string) {
 		rules, _ := Parse(document)
+		if again, err := Parse(rules.Encode()); err != nil || !reflect.DeepEqual(again, rules) {
+			t.Fatalf("%+v has become %+v, %v", rules, again, err)
+		}
 		_ = rules.Validate() // stored rules apply without it
 		q, response := Request{Origin: origin, Method: http.MethodGet}, http.Header{}
 		if rule := rules.Find(q); rule != nil {

@@ -23,6 +23,8 @@ type Server struct {
 	Clock *servertest.Clock
 	// ExpireVersions removes the versions that have been noncurrent for longer than age.
 	ExpireVersions func(bucket string, age time.Duration)
+	// ApplyRules runs one sweep with a lifecycle configuration.
+	ApplyRules func(bucket, document string)
 }
 
 func (s *Server) isShared() bool { return s.Clock == nil }
@@ -39,6 +41,7 @@ var (
 		(*sequence).get, (*sequence).get, (*sequence).get, (*sequence).head, (*sequence).list, (*sequence).list,
 	}
 	historySteps = []step{(*sequence).switchVersioning, (*sequence).switchVersioning, (*sequence).passDays}
+	ruleSteps    = []step{(*sequence).applyRule, (*sequence).applyRule}
 	lockSteps    = []step{(*sequence).changeRule, (*sequence).changeRetention, (*sequence).changeRetention, (*sequence).changeRetention, (*sequence).changeHold, (*sequence).removeVersion}
 )
 
@@ -60,6 +63,7 @@ func Run(t *testing.T, server Server) {
 	r.playAlone(t, "versioned", past, 700, slices.Concat(objectSteps, historySteps))
 	if !r.isShared() {
 		r.playAlone(t, "locked", future, 1000, slices.Concat(objectSteps, historySteps, lockSteps))
+		r.playAlone(t, "ruled", future, 600, slices.Concat(objectSteps, historySteps, ruleSteps)) // no age counts from before the real time
 	}
 	r.playTogether(t)
 	if !t.Failed() {
