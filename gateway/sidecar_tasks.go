@@ -56,6 +56,8 @@ func (g *Gateway) runTask(ctx context.Context, text string) string {
 		err = g.prepareBucket(ctx, task.Prepare)
 	case task.Protect != nil:
 		err = g.copyProtections(ctx, task.Protect)
+	case task.Rules != nil:
+		g.surveyRules(ctx, task.Rules)
 	case task.Folders != nil: // Until the floor is 21: a node of 0.23 sends it
 		err = g.copyProtections(ctx, task.Folders)
 	default:

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/form"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -24,6 +25,10 @@ func RemoveAccount(c *call.Call) (*v1.DeletedAccount, error) {
 	if !v1.Cascade.In(c.Form) && slices.ContainsFunc(had, func(b v1.Belonging) bool { return b.Kind != "bucket" }) {
 		return nil, iam.Errorf(iam.DeleteConflict, "Account %s is not empty: it has %s. Delete these first, or delete everything with cascade=true.", a.Name, summarizeResources(had))
 	}
+	if err := bucket.CheckHandover(c, listBucketNames(c, a.ID)); err != nil {
+		return nil, err
+	}
+	defer c.RenewTimeout()()
 	cascade := v1.Cascade.In(c.Form) || len(had) > 0
 	c.Token = "" // deletion can take several commands, and a retry deletes the rest
 	if cascade {
@@ -33,15 +38,25 @@ func RemoveAccount(c *call.Call) (*v1.DeletedAccount, error) {
 			return nil, err
 		}
 	}
+	var taken []string
 	for there := true; there; _, there = c.View.Account(a.ID) {
 		if err := checkBucketTransfer(c, a); err != nil { // the tenant can create a bucket until it is disabled
 			return nil, err
 		}
+		taken = append(taken, listBucketNames(c, a.ID)...)
 		if err := c.Propose(iam.DeleteAccount{Account: a.ID, Cascade: cascade}); err != nil {
 			return nil, err
 		}
 	}
-	return &v1.DeletedAccount{Deleted: had}, nil
+	slices.Sort(taken)
+	return &v1.DeletedAccount{Deleted: had}, bucket.FinishHandover(c, slices.Compact(taken), c.View.Store().Account)
+}
+
+func listBucketNames(c *call.Call, account iam.AccountID) (names []string) {
+	for b := range c.View.BucketsWithin(account, "") {
+		names = append(names, b.Name)
+	}
+	return names
 }
 
 // checkBucketTransfer requires the caller's consent before the first account gets a tenant's objects.

@@ -16,7 +16,7 @@ var (
 	UpdateAccount = Call[AccountChange, WholeAccount]{route("PATCH /v1/accounts/{account}", "doorward:UpdateAccount",
 		"change `name`, `email`, `status`, `quotas`, `limits`, `service_control_policies`, `posix_range` (`uids` and `gids`; null removes)", AccountName)}
 	DeleteAccount = Call[None, DeletedAccount]{route("DELETE /v1/accounts/{account}", "doorward:DeleteAccount",
-		"delete an empty account; `?cascade=true` also deletes its contents, which the response lists. An account with buckets needs `take_buckets=true`, which transfers them to the first account, whose users can then read them", AccountName, Cascade, TakeBuckets)}
+		"delete an empty account; `?cascade=true` also deletes its contents, which the response lists. An account with buckets needs `take_buckets=true`, which transfers them to the first account, whose users can then read them. Buckets with rules also need `keep_rules=true` or `delete_rules=true`", AccountName, Cascade, TakeBuckets, KeepRules, DeleteRules)}
 	GetOwnAccount = Call[None, Account]{route("GET /v1/account", "iam:GetAccountSummary",
 		"show the caller's own account with its quotas, quota usage (`in_use`), limits and service control policies")}
 	ListAccountAudit = Call[None, AccountAudit]{route("GET /v1/account/audit", "doorward:ReadAccountAudit",

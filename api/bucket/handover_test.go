@@ -1,0 +1,83 @@
+package bucket
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
+)
+
+// site has gateways that are named by their behavior, and records the order of the store's queries.
+type site struct {
+	nodeapi.NoSidecars
+	gateways []string
+	hasRule  bool
+	steps    []string
+}
+
+func (s *site) Fence(context.Context, iam.Index, time.Duration) nodeapi.Sidecars {
+	s.steps = append(s.steps, "fence")
+	return nodeapi.Sidecars{}
+}
+
+func (s *site) AskGateways(_ context.Context, id, text string, _ time.Duration) []nodeapi.HostResults {
+	s.steps = append(s.steps, "ask:"+id)
+	var host nodeapi.HostResults
+	for _, gateway := range s.gateways {
+		var task v1.GatewayTask
+		if json.Unmarshal([]byte(text), &task) != nil || id != "" && id != gateway {
+			continue
+		}
+		s.hasRule = s.hasRule && (task.Rules.DeleteFor == "" || gateway != "good")
+		switch b := &task.Rules.Buckets[0]; {
+		case gateway == "old":
+			task = v1.GatewayTask{Error: "upgrade it"}
+		case gateway == "failing":
+			b.Error = "the disk hangs"
+		case s.hasRule:
+			b.Found = []string{"a rule"}
+		}
+		body, _ := json.Marshal(task)
+		host.Results = append(host.Results, nodeapi.GatewayResult{ID: gateway, Body: string(body)})
+	}
+	return []nodeapi.HostResults{host}
+}
+
+func TestRulesAreReadAgainOnceTheNewOwnerIsConfirmed(t *testing.T) {
+	for name, row := range map[string]struct {
+		gateways, flag string
+		hasRule        bool // before the transfer; one is always set during it
+		steps, want    string
+		remains        bool
+	}{
+		"a rule fails the call":             {"failing good old", "", true, "ask:", "photos has a rule. Add --delete-rules", true},
+		"a late rule is a warning":          {"good failing", "", false, "ask: fence ask:", "<nil> [These rules of the former owner stay", true},
+		"a kept rule is a warning":          {"good", "keep_rules", true, "fence ask:", "<nil> [These rules of the former owner stay", true},
+		"one gateway deletes":               {"old failing good", "delete_rules", false, "fence ask: ask:good", "<nil> []", false},
+		"a rule that remains is an error":   {"stubborn", "delete_rules", true, "fence ask: ask:stubborn", "The new owner is in effect", true},
+		"an unreadable rule is a warning":   {"old failing", "delete_rules", true, "fence ask:", "photos (the disk hangs)", true},
+		"a site without gateways is warned": {"", "", true, "ask: fence ask:", "<nil> [No gateway could read", true},
+	} {
+		s, c := &site{gateways: strings.Fields(row.gateways), hasRule: row.hasRule}, new(call.Call)
+		c.Node, c.View, c.HTTP = new(call.Node), state.Empty(), httptest.NewRequest("PUT", "/", nil)
+		c.Node.Gateways, c.Node.Sidecars = s, s
+		c.Form = map[string]string{row.flag: "true"}
+		err := CheckHandover(c, []string{"photos"})
+		if err == nil {
+			s.hasRule = true
+			err = FinishHandover(c, []string{"photos"}, "111111111111")
+		}
+		if got := fmt.Sprint(err, c.Warnings); !strings.Contains(got, row.want) || strings.Join(s.steps, " ") != row.steps || s.hasRule != row.remains {
+			t.Errorf("%s: %s after %q; the rule remains: %v", name, got, s.steps, s.hasRule)
+		}
+	}
+}
