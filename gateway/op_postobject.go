@@ -5,6 +5,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"net/textproto"
 	"net/url"
 	"os"
 	"strconv"
@@ -115,7 +116,7 @@ func copyFormFields(form *sigv4.Form, header http.Header) error {
 			header.Set("X-Amz-Tagging", tags)
 		case isEmptyOption(name, f.Value), name == contentMD5 && f.Value == "":
 		case strings.HasPrefix(name, "X-Amz-") && s3.SendsHeader(name), objectHeaders[name]:
-			header[forwardedName(name)] = []string{f.Value}
+			header[forwardedName(name)] = []string{textproto.TrimString(f.Value)}
 		}
 	}
 	return nil

@@ -21,6 +21,7 @@ func TestStandardHeadersInTheQueryOfAnUploadBecomeHeaders(t *testing.T) {
 		{"a name in small letters", "PUT", "content-disposition=attachment%3B%20filename%3Da", "", "Content-Disposition", "attachment; filename=a", 200},
 		{"a checksum", "PUT", "Content-MD5=1B2M2Y8AsgTpgAmY7PhCfg%3D%3D", "", "Content-Md5", "1B2M2Y8AsgTpgAmY7PhCfg==", 200},
 		{"caching", "PUT", "Cache-Control=max-age%3D60", "", "Cache-Control", "max-age=60", 200},
+		{"codings keep their space", "PUT", "Content-Encoding=aws-chunked%2C%20a%2C%20b", "", "Content-Encoding", "a, b", 200},
 		{"framing is no coding", "PUT", "Content-Encoding=aws-chunked%2Cgzip", "", "Content-Encoding", "gzip", 200},
 		{"a download ignores it", "GET", "Content-Type=text%2Fhtml", "", "Content-Type", "", 200},
 		{"a line break", "PUT", "Content-Type=a%0D%0AX-Amz-Acl%3A%20public-read", "", "", "", 400},
@@ -57,7 +58,7 @@ func TestListsAreServedWithoutMinIOsMetadata(t *testing.T) {
 	} {
 		behind := &server{}
 		status, text := send(t, request(t, as, "GET", front(t, behind), target, sigv4.UnsignedPayload, nil))
-		if want == "" && (status != 501 || !strings.Contains(text, "events") || behind.forwarded() > 0) ||
+		if want == "" && (status != 501 || !strings.Contains(text, "activity --follow") || behind.forwarded() > 0) ||
 			want != "" && (status != 200 || behind.got[0].target != want) {
 			t.Errorf("%s: %d %s; the backend gets %+v", target, status, text, behind.got)
 		}

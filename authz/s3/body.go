@@ -165,12 +165,10 @@ func (r *Result) parseTagging(body []byte, limit int) error {
 	if err := root.allow("TagSet"); err != nil {
 		return err
 	}
-	set := root.child("TagSet")
-	if set == nil {
-		return iam.Errorf(MalformedXML, "Tagging has no TagSet")
-	}
-	if err := r.readTagSet(set); err != nil {
-		return err
+	if set := root.child("TagSet"); set != nil { // MinIO's Python client omits an empty one
+		if err := r.readTagSet(set); err != nil {
+			return err
+		}
 	}
 	return r.setTagSet(limit)
 }

@@ -259,7 +259,7 @@ func TestBodyThatIsMissingIsNamed(t *testing.T) {
 func TestBodiesThatAreRefused(t *testing.T) {
 	const tag = "<Tag><Key>%s</Key><Value>v</Value></Tag>"
 	runCases(t, []mapCase{
-		{name: "tagging without a set", method: "PUT", target: "/b1/k?tagging", body: "<Tagging/>", refused: s3.MalformedXML},
+		{name: "a tag outside a set", method: "PUT", target: "/b1/k?tagging", body: "<Tagging>" + tag + "</Tagging>", refused: s3.MalformedXML},
 		{name: "tagging with two sets", method: "PUT", target: "/b1/k?tagging", body: "<Tagging><TagSet/><TagSet/></Tagging>", refused: s3.MalformedXML},
 		{name: "a tag twice", method: "PUT", target: "/b1/k?tagging", body: "<Tagging><TagSet>" + tag + tag + "</TagSet></Tagging>", refused: s3.InvalidTag},
 		{name: "a tag without key", method: "PUT", target: "/b1/k?tagging", body: "<Tagging><TagSet><Tag><Value>v</Value></Tag></TagSet></Tagging>", refused: s3.InvalidTag},

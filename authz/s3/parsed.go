@@ -48,11 +48,12 @@ func ParseDeletions(document []byte) (all []Deletion, isQuiet bool, _ error) {
 	return all, r.isQuiet, nil
 }
 
-// RemoveChunkedCoding removes aws-chunked, which applies only to the transfer, from the values of Content-Encoding.
+// RemoveChunkedCoding removes aws-chunked, which applies only to the transfer, from the values of Content-Encoding. It keeps the spaces between the
+// other codings.
 func RemoveChunkedCoding(codings []string) (left []string) {
 	for _, line := range codings {
 		for coding := range strings.SplitSeq(line, ",") {
-			if coding = strings.TrimSpace(coding); coding != "" && !strings.EqualFold(coding, "aws-chunked") {
+			if name := strings.TrimSpace(coding); name != "" && !strings.EqualFold(name, "aws-chunked") {
 				left = append(left, coding)
 			}
 		}
@@ -60,5 +61,5 @@ func RemoveChunkedCoding(codings []string) (left []string) {
 	if left == nil {
 		return nil
 	}
-	return []string{strings.Join(left, ",")}
+	return []string{strings.TrimSpace(strings.Join(left, ","))}
 }

@@ -51,11 +51,14 @@ func TestUndelete(t *testing.T) {
 	admin.run(t, "bucket limit records --storage 17")
 
 	ann := admin.addUser(t, "ann", "--bucket records --access read,write,delete,versions")
+	ann.fail(t, command+" --dry-run", `"restored": 0`, "1 object cannot be restored", "s3:DeleteObjectVersion")
 	ann.fail(t, command, "1 object cannot be restored", "s3:DeleteObjectVersion")
 	admin.fail(t, "bucket undelete s3://records/2026/", "--since is required")
 	admin.fail(t, "bucket undelete s3://records/2026/ --since 2099-01-01", "is in the future")
 	admin.run(t, "bucket undelete s3://records/2026/ --output json --since "+time.Now().Format(time.RFC3339Nano), `"deleted_earlier": 1`)
-	admin.run(t, command+" --dry-run", `"restored": 1`)
+	if out := admin.run(t, command+" --dry-run", `"restored": 1`); strings.Contains(out, "Warning") {
+		t.Error(out)
+	}
 	want(odd, "deleted")
 	if out := admin.run(t, command, `"restored": 1`); strings.Contains(out, "Warning") {
 		t.Error(out)

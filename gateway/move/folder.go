@@ -62,7 +62,7 @@ func (b *Bucket) findFolderObstacle(ctx context.Context, key string) (string, er
 		return b.Server + " is not known to store folder objects", nil
 	case d.CheckKey(key) != nil:
 		return b.Server + " could resolve the key to another object", nil
-	case d.ExactKeys:
+	case d.ExactKeys, !d.Has(compat.IgnoresTrailingSlash):
 		return "", nil
 	}
 	twin, err := b.find(ctx, strings.TrimSuffix(key, "/"))

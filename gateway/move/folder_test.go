@@ -95,3 +95,11 @@ func TestAFolderObjectThatTheTargetDropsIsReported(t *testing.T) {
 		t.Errorf("%+v", failed)
 	}
 }
+
+func TestAFolderObjectIsCopiedBesideItsTwinToAServerThatStoresBoth(t *testing.T) {
+	source, target := newServer(map[string]stored{"table/": {}, "table": {}}), newServer(map[string]stored{"table": {}})
+	target.product = compat.BuiltIn
+	if failed := copyFolders(t, source, target, "table/"); len(failed) > 0 || len(target.objects) != 2 {
+		t.Errorf("%+v, and the target has %v", failed, target.objects)
+	}
+}

@@ -58,7 +58,7 @@ func newServer(objects map[string]stored) *server {
 
 func (s *server) bucket(name string) *Bucket {
 	b := s.product.Behavior(0)
-	return &Bucket{Server: name, Region: "us-east-1", Send: s.send, Dialect: &confine.Dialect{Product: s.product, ExactKeys: b.ExactKeys, Hazards: b.Hazards & compat.StoresFoldersAsObjects, Capabilities: b.Supports}}
+	return &Bucket{Server: name, Region: "us-east-1", Send: s.send, Dialect: &confine.Dialect{Product: s.product, ExactKeys: b.ExactKeys, Hazards: b.Hazards & (compat.StoresFoldersAsObjects | compat.IgnoresTrailingSlash), Capabilities: b.Supports}}
 }
 
 func respond(status int, body string) confine.Response {

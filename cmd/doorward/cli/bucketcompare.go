@@ -154,6 +154,9 @@ func (a *app) reportDifferences(s *comparisonSummary) {
 func (a *app) reportNeeded(s *comparisonSummary) {
 	if kinds := s.listNeeded(); len(kinds) > 0 {
 		a.say("The switch needs --accept %s", strings.Join(kinds, ","))
+		if warning := warnOfSkippedFolders(kinds...); warning != "" {
+			a.say("%s", strings.TrimSpace(warning))
+		}
 	}
 }
 

@@ -90,7 +90,7 @@ func (a *app) copyProtection(ctx context.Context, c *client.Client, s *bucketSwi
 		if len(result.Failed) > 0 {
 			first := result.Failed[0]
 			return withHint(fmt.Errorf("the bucket was not switched, because %s did not get %s (%s): %w", first.Key, missing, first.Detail, errCopyDiffers),
-				"To switch without them, add --accept %s. To cancel: doorward bucket unfreeze %s", kind, s.bucket)
+				"To switch without them, add --accept %s.%s To cancel: doorward bucket unfreeze %s", kind, warnOfSkippedFolders(kind), s.bucket)
 		}
 	}
 	if len(keys) > 0 {
@@ -118,5 +118,14 @@ func rejectDifferences(summary *comparisonSummary, kinds []string) error {
 		}
 	}
 	return withHint(fmt.Errorf("the bucket was not switched: %w", errCopyDiffers),
-		"%sTo switch despite the differences, add --accept %s. To cancel: doorward bucket unfreeze %s", remedies, strings.Join(kinds, ","), summary.Bucket)
+		"%sTo switch despite the differences, add --accept %s.%s To cancel: doorward bucket unfreeze %s",
+		remedies, strings.Join(kinds, ","), warnOfSkippedFolders(kinds...), summary.Bucket)
+}
+
+// warnOfSkippedFolders returns a sentence for the advice to accept some kinds of differences, or "".
+func warnOfSkippedFolders(kinds ...string) string {
+	if !slices.Contains(kinds, v1.DiffersFolder) {
+		return ""
+	}
+	return " That skips all folder objects, even locked ones."
 }

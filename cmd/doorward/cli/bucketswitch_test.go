@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"strings"
 	"testing"
 
 	v1 "github.com/doorward/doorward/api/v1"
@@ -25,6 +26,15 @@ func TestWhenTheTargetOfASwitchIsUnserved(t *testing.T) {
 		move := bucketMove{target: "ceph", location: v1.BucketLocation{Gateways: row.gateways, Sidecars: row.sidecars}}
 		if got := (&bucketSwitch{bucketMove: move, force: row.force}).isTargetUnserved(); got != row.want {
 			t.Errorf("%s: %t", row.name, got)
+		}
+	}
+}
+
+func TestTheAdviceToAcceptFoldersNamesItsCost(t *testing.T) {
+	for kind, want := range map[string]bool{v1.DiffersFolder: true, v1.DiffersTags: false} {
+		err := rejectDifferences(new(comparisonSummary), []string{kind})
+		if hint := err.(*hintedError).hint; strings.Contains(hint, "even locked ones") != want {
+			t.Errorf("%s: %s", kind, hint)
 		}
 	}
 }

@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/cmd/doorward/undelete"
 	"github.com/doorward/doorward/internal/lifecycle"
@@ -48,13 +50,44 @@ restored key. It does not support versitygw.`,
 			if job.Bucket, err = c.S3Bucket(ctx, url, bucket); err != nil {
 				return hintOnS3URL(err)
 			}
-			return a.undelete(ctx, &job)
+			check := &undeleteCheck{client: c, bucket: bucket}
+			job.CheckPermission = check.run
+			err = a.undelete(ctx, &job)
+			if doubt := check.doubt.Load(); doubt != nil {
+				a.say("Warning: the restore may be denied, because s3:DeleteObjectVersion could not be checked: %s", *doubt)
+			}
+			return err
 		}),
 	}
 	cmd.Flags().StringVar(&since, "since", "", "start of the period: a duration ago such as 2h, a day or a `TIME` (required)")
-	cmd.Flags().BoolVar(&job.DryRun, "dry-run", false, "count the objects, and change nothing")
+	cmd.Flags().BoolVar(&job.DryRun, "dry-run", false, "count the objects and check your permission, but change nothing")
 	s3URLFlag(cmd, &url)
 	return cmd
+}
+
+// undeleteCheck has the store evaluate the permission for each key of a dry run.
+type undeleteCheck struct {
+	client    *client.Client
+	bucket    string
+	doubt     atomic.Pointer[string] // why a key has no result
+	hasFailed atomic.Bool            // the store gets no further queries
+}
+
+func (u *undeleteCheck) run(ctx context.Context, key string) error {
+	if u.hasFailed.Load() {
+		return nil
+	}
+	q := v1.Inquiry{Action: "s3:DeleteObjectVersion", Resource: "arn:aws:s3:::" + u.bucket + "/" + key, Unknown: []string{v1.UnknownRequest}}
+	switch x, _, err := client.Do(ctx, u.client, v1.ExplainCaller, q); {
+	case err != nil:
+		u.hasFailed.Store(true)
+		u.doubt.Store(new(err.Error()))
+	case x.Effect == "DENY":
+		return errors.New("you lack the permission " + q.Action)
+	case x.Effect != "ALLOW":
+		u.doubt.Store(new("it depends on " + strings.Join(x.Missing, ", ")))
+	}
+	return nil
 }
 
 func parseRequiredSince(text string) (time.Time, error) {

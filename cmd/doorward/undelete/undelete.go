@@ -26,6 +26,8 @@ type Job struct {
 	Prefix string
 	Since  time.Time // the start of the period
 	DryRun bool
+	// CheckPermission, if set, returns the error that the removal of a key's markers would have. A dry run calls it concurrently.
+	CheckPermission func(ctx context.Context, key string) error
 	// Observe is called for each key that was deleted in the period, with the reason if it was not restored. No calls are concurrent.
 	Observe func(key string, err error)
 }
@@ -105,6 +107,8 @@ func (j *Job) restore(ctx context.Context, h history) error {
 		return errNoContent
 	case slices.ContainsFunc(markers, func(v version) bool { return v.VersionID == "null" || v.VersionID == "" }):
 		return errNullMarker
+	case j.DryRun && j.CheckPermission != nil:
+		return j.CheckPermission(ctx, last.Key)
 	case j.DryRun:
 		return nil
 	}
