@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"time"
+
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 const (
@@ -35,7 +37,7 @@ func awaitExpiry(ctx context.Context, files Backend, interval time.Duration) {
 			return
 		case <-time.After(retryInterval):
 		}
-		if len(files.Findings()[PartsNotRemoved]) > 0 {
+		if len(files.Findings()[fileprotocol.PartsNotRemoved]) > 0 {
 			return
 		}
 	}

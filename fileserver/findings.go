@@ -7,30 +7,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
-)
 
-// The gateway polls for findings with a signed ListBuckets request. It never forwards healthHeader from a client.
-const (
-	healthHeader   = "X-Amz-Doorward-Health"
-	findingsHeader = "X-Doorward-Findings" // a query string: "checked", and CODE=CAUSE for each finding
-	spaceHeader    = "X-Doorward-Space"    // a query string: "free" and "used", in bytes
-)
-
-// The codes of the health conditions that the file server detects. The gateway declares them.
-const (
-	DirectoryUnavailable = "directory_unavailable"
-	DirectoriesUnserved  = "directories_unserved"
-	DiskFailing          = "disk_failing"
-	DiskFull             = "disk_full"
-	DiskSpaceLow         = "disk_space_low"
-	ExpiryFailing        = "expiry_failing"
-	ExpiryPaused         = "expiry_paused"
-	FileAccessStalled    = "file_access_stalled"
-	FilesDamaged         = "files_damaged"
-	GroupLookupFailed    = "group_lookup_failed"
-	PartsNotRemoved      = "parts_not_removed"
-	StateOnOtherMount    = "state_on_other_mount"
-	VersionsMissing      = "versions_missing"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 // Findings has the causes of each health condition that holds, by its code.
@@ -57,13 +35,13 @@ func (f Findings) encode() string {
 
 // reportFindings responds to the gateway's poll.
 func (x *exchange) reportFindings() {
-	x.set(findingsHeader, x.files.Findings().encode())
+	x.set(fileprotocol.FindingsHeader, x.files.Findings().encode())
 	if space := x.files.Space(); space != nil {
-		x.set(spaceHeader, fmt.Sprintf("free=%d&used=%d", space.Free, space.Used))
+		x.set(fileprotocol.SpaceHeader, fmt.Sprintf("free=%d&used=%d", space.Free, space.Used))
 	}
 }
 
-// FailedRemovals holds the causes of [PartsNotRemoved], by the names of the files that remain. The zero value is empty.
+// FailedRemovals holds the causes of [fileprotocol.PartsNotRemoved], by the names of the files that remain. The zero value is empty.
 type FailedRemovals struct {
 	mu     sync.Mutex
 	causes map[string]string

@@ -8,11 +8,8 @@ import (
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/fault"
-	"github.com/doorward/doorward/internal/lifecycle"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
-
-// lengthHeader is in each response to ListBuckets. The gateway recognizes this server by it.
-const lengthHeader = "X-Doorward-Verifies-Length"
 
 const (
 	regionHeader = "X-Amz-Bucket-Region"
@@ -21,16 +18,16 @@ const (
 
 // listBuckets responds to the gateway's poll with findings and no buckets, because reading those could hang.
 func (x *exchange) listBuckets() error {
-	x.set(lengthHeader, "true")
+	x.set(fileprotocol.LengthHeader, "true")
 	if x.files.Versioning() != nil {
-		x.set(lifecycle.OfferedHeader, "true")
+		x.set(fileprotocol.OfferedHeader, "true")
 	}
 	limit, err := parseCount("max-buckets", x.query.Get("max-buckets"), maxBuckets)
 	if err != nil || limit < 1 || limit > maxBuckets {
 		return fault.InvalidArgument("max-buckets", x.query.Get("max-buckets"), "an integer from 1 to 10000")
 	}
 	var names []string
-	if x.get(healthHeader) != "" {
+	if x.get(fileprotocol.HealthHeader) != "" {
 		x.reportFindings()
 	} else {
 		names, err = x.files.ListBuckets(&x.Request)

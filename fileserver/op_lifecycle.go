@@ -8,6 +8,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/fault"
+	"github.com/doorward/doorward/internal/fileprotocol"
 	"github.com/doorward/doorward/internal/lifecycle"
 )
 
@@ -46,7 +47,7 @@ func (x *exchange) putLifecycle() error {
 	if x.files.Versioning() == nil {
 		return errNoLifecycle
 	}
-	if x.get(lifecycle.AuthorizedHeader) != "true" {
+	if x.get(fileprotocol.AuthorizedHeader) != "true" {
 		return errUnauthorizedRules
 	}
 	minimum, err := x.readChoice(transitionHeader, defaultTransition, "varies_by_storage_class")

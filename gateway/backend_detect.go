@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 // marks lists the servers that can be identified by a host name suffix or by the prefix of a response header.
@@ -143,7 +144,7 @@ func (s *backendServer) detect(ctx context.Context) (*dialect, error) {
 		return nil, statusError(signed.StatusCode)
 	}
 	product := cmp.Or(s.config.Type, named)
-	if signed.Header.Get(lengthHeader) == "true" && product != compat.SharedFiles {
+	if signed.Header.Get(fileprotocol.LengthHeader) == "true" && product != compat.SharedFiles {
 		product = compat.BuiltIn
 	}
 	if product == compat.Unknown && s.config.Type == "" {

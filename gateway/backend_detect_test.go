@@ -12,6 +12,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/gateway/probe"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 func TestALoadBalancersErrorPageIdentifiesNoServer(t *testing.T) {
@@ -125,7 +126,7 @@ func TestSettingsThatNameVersitygwApplyToTheBuiltInServer(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Server", "VERSITYGW")
-		w.Header().Set(lengthHeader, "true")
+		w.Header().Set(fileprotocol.LengthHeader, "true")
 	}))
 	defer server.Close()
 	c := Config{Backend: backend(server.Listener.Addr().String()), Key: sigv4.Credentials{AccessKeyID: backendKey}, Type: compat.Versitygw}

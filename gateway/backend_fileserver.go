@@ -11,18 +11,9 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/internal/fileprotocol"
 	"github.com/doorward/doorward/internal/health"
 )
-
-// With healthHeader, doorward-s3 responds to ListBuckets with its health conditions. A client cannot supply the header.
-const (
-	healthHeader   = "X-Amz-Doorward-Health"
-	findingsHeader = "X-Doorward-Findings" // a query string: "checked", and CODE=CAUSE for each finding
-	spaceHeader    = "X-Doorward-Space"    // a query string: free=BYTES&used=BYTES
-)
-
-// lengthHeader is in the response of doorward-s3 to ListBuckets, and identifies it.
-const lengthHeader = "X-Doorward-Verifies-Length"
 
 const (
 	findingsInterval = 10 * time.Second
@@ -31,26 +22,6 @@ const (
 	// silentInterval applies to a server that reports no conditions, such as stock versitygw.
 	silentInterval = time.Hour
 )
-
-// fileServerConditions has the conditions by the codes that the file server sends.
-var fileServerConditions = map[string]*health.Condition{
-	health.DirectoryUnavailable.Code: health.DirectoryUnavailable,
-	health.DirectoriesUnserved.Code:  health.DirectoriesUnserved,
-	health.ExpiryFailing.Code:        health.ExpiryFailing,
-	health.ExpiryPaused.Code:         health.ExpiryPaused,
-	health.VersionsMissing.Code:      health.VersionsMissing,
-	health.FileAccessStalled.Code:    health.FileAccessStalled,
-	health.FilesDamaged.Code:         health.FilesDamaged,
-	health.GroupLookupFailed.Code:    health.GroupLookupFailed,
-	health.PartsNotRemoved.Code:      health.PartsNotRemoved,
-	health.StateOnOtherMount.Code:    health.StateOnOtherMount,
-	health.BinaryReplaced.Code:       health.BinaryReplaced,
-	health.LogBlocked.Code:           health.LogBlocked,
-
-	"disk_space_low": health.ObjectDiskLow,
-	"disk_full":      health.ObjectDiskFull,
-	"disk_failing":   health.ObjectDiskFailing,
-}
 
 // fileServerReport is the result of a poll.
 type fileServerReport struct {
@@ -95,7 +66,7 @@ func (s *backendServer) mayBeFileServer() bool {
 func (s *backendServer) pollFindings(ctx context.Context) (isSilent bool) {
 	ctx, cancel := context.WithTimeout(ctx, findingsTimeout)
 	defer cancel()
-	header := http.Header{contentSum: {sigv4.UnsignedPayload}, healthHeader: {"true"}}
+	header := http.Header{contentSum: {sigv4.UnsignedPayload}, fileprotocol.HealthHeader: {"true"}}
 	response, err := s.readResponse(s.newBackendRequest(ctx, http.MethodGet, "", "", header, "max-buckets=1"), nil)
 	if err != nil {
 		previous := s.lastReport()
@@ -103,11 +74,11 @@ func (s *backendServer) pollFindings(ctx context.Context) (isSilent bool) {
 		s.reported.Store(&previous)
 		return false
 	}
-	findings := response.Get(findingsHeader)
+	findings := response.Get(fileprotocol.FindingsHeader)
 	s.reported.Store(&fileServerReport{
 		findings:  parseFindings(findings),
 		isBuiltIn: findings != "" && !s.config.sharedFiles,
-		space:     parseSpace(response.Get(spaceHeader)),
+		space:     parseSpace(response.Get(fileprotocol.SpaceHeader)),
 	})
 	return findings == "" && !s.config.sharedFiles
 }
@@ -126,11 +97,7 @@ func parseSpace(report string) diskSpace {
 func parseFindings(report string) (findings []health.Finding) {
 	causes, _ := url.ParseQuery(report) // it has the valid pairs
 	for _, code := range slices.Sorted(maps.Keys(causes)) {
-		condition := fileServerConditions[code]
-		if condition == nil {
-			condition = health.Unrecognized
-		}
-		findings = append(findings, condition.When(causes.Get(code))...)
+		findings = append(findings, fileprotocol.FindCondition(code).When(causes.Get(code))...)
 	}
 	return findings
 }

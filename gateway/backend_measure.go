@@ -19,6 +19,7 @@ import (
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/gateway/measure"
 	"github.com/doorward/doorward/gateway/s3list"
+	"github.com/doorward/doorward/internal/fileprotocol"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
@@ -121,7 +122,7 @@ func (s measuredServer) HasVersions(ctx context.Context, bucket string) (bool, e
 func (s measuredServer) Get(ctx context.Context, bucket, key string, query url.Values, into any) error {
 	header := http.Header{contentSum: {sigv4.UnsignedPayload}}
 	if s.config.sharedFiles {
-		header[measureHeader] = []string{"true"}
+		header[fileprotocol.MeasureHeader] = []string{"true"}
 	}
 	response, err := s.readResponse(s.newBackendRequest(ctx, http.MethodGet, bucket, key, header, encodeQuery(query)), into)
 	if err == nil && s.config.sharedFiles && s.undercounts.observe(bucket, query, response) {

@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/gateway/move"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 // comparisonPageTime is the time after which a page of a comparison ends. It is well below the timeouts of clients and proxies.
@@ -92,7 +93,7 @@ func (s *backendServer) sendForMove(ctx context.Context, bucket string, r move.R
 	header := http.Header{contentSum: {sigv4.HexBody(r.Body)}}
 	maps.Copy(header, r.Header)
 	if s.config.sharedFiles && r.Query.Has("list-type") { // which then includes private folders, and the links that are objects
-		header[measureHeader] = []string{"compare"}
+		header[fileprotocol.MeasureHeader] = []string{fileprotocol.Compare}
 	}
 	out := s.newBackendRequest(ctx, r.Method, bucket, r.Key, header, encodeQuery(r.Query))
 	if len(r.Body) > 0 {
@@ -105,7 +106,7 @@ func (s *backendServer) sendForMove(ctx context.Context, bucket string, r move.R
 		return confine.Response{}, err
 	}
 	defer response.Body.Close()
-	if response.Header[incompleteHeader] != nil {
+	if response.Header[fileprotocol.IncompleteHeader] != nil {
 		return confine.Response{}, errors.New("the file server cannot list all files")
 	}
 	if r.Key != "" && s.fileSystemDenial(response.Header) != "" {

@@ -14,15 +14,7 @@ import (
 
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/iam"
-)
-
-// The headers between the gateway and `doorward-s3 --shared`. A client cannot supply them, because [s3.SendsHeader] does
-// not list them.
-const (
-	ownerHeader      = "X-Amz-Doorward-Owner"   // the caller's UID:GID
-	measureHeader    = "X-Amz-Doorward-Measure" // the listing measures storage usage, and includes private folders
-	deniedHeader     = "X-Doorward-Denied-Uid"  // the file system has denied the request to this uid
-	incompleteHeader = "X-Doorward-Incomplete"  // the listing omits files, or the list of buckets may be outdated
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 // UseSharedFiles sets the S3 server to `doorward-s3 --shared` at a unix socket. It accesses files with each caller's POSIX IDs.
@@ -48,16 +40,16 @@ func (x *exchange) checkPOSIX() error {
 // setOwner adds the caller's approved IDs to a request for the file server.
 func (x *exchange) setOwner(header http.Header) {
 	if d := &x.decision; x.backend.config.sharedFiles && d.POSIX != nil && d.POSIXApproved {
-		header[ownerHeader] = []string{d.POSIX.Text()}
+		header[fileprotocol.OwnerHeader] = []string{d.POSIX.Text()}
 	}
 }
 
 // fileSystemDenial returns why the file system has denied a request, or "" if the response is no such denial.
 func (s *backendServer) fileSystemDenial(response http.Header) string {
-	if !s.config.sharedFiles || len(response[deniedHeader]) == 0 {
+	if !s.config.sharedFiles || len(response[fileprotocol.DeniedHeader]) == 0 {
 		return ""
 	}
-	return "the file system denies access to uid " + response[deniedHeader][0]
+	return "the file system denies access to uid " + response[fileprotocol.DeniedHeader][0]
 }
 
 // checkFileAccess returns the client's error if the file system has denied a request that the gateway sent for the caller.
@@ -84,7 +76,7 @@ func (u *undercounts) observe(bucket string, query url.Values, response http.Hea
 	defer u.mu.Unlock()
 	b := u.buckets[bucket]
 	if query.Has("list-type") {
-		b.running = b.running && query.Has("continuation-token") || response[incompleteHeader] != nil
+		b.running = b.running && query.Has("continuation-token") || response[fileprotocol.IncompleteHeader] != nil
 	} else { // the listing of uploads follows the last page of objects
 		isNew, b.finished = b.running && !b.finished, b.running
 	}

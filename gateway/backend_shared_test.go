@@ -8,6 +8,7 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/fileprotocol"
 	"github.com/doorward/doorward/sidecar"
 )
 
@@ -30,7 +31,7 @@ func TestOnlyApprovedPOSIXIDsReachTheFileServer(t *testing.T) {
 		for _, isApproved := range []bool{true, false} {
 			behind := &server{answer: func(w http.ResponseWriter, _ *http.Request) { w.Write([]byte("<Tagging/>")) }}
 			front := front(t, behind, func(c *Config) { c.Sidecar, c.sharedFiles = withPOSIX{c.Sidecar, isApproved}, true })
-			status, text := send(t, request(t, as, method, front, "/bucket/k", sigv4.UnsignedPayload, nil, ownerHeader, "0:0"))
+			status, text := send(t, request(t, as, method, front, "/bucket/k", sigv4.UnsignedPayload, nil, fileprotocol.OwnerHeader, "0:0"))
 			wantOwner := ""
 			if isApproved {
 				wantOwner = "1001:1002"
@@ -39,7 +40,7 @@ func TestOnlyApprovedPOSIXIDsReachTheFileServer(t *testing.T) {
 				t.Errorf("%s, approved: %v: %d %s, forwarded %d times", method, isApproved, status, text, behind.forwarded())
 			}
 			for _, got := range behind.got {
-				if owner := got.header.Get(ownerHeader); owner != wantOwner {
+				if owner := got.header.Get(fileprotocol.OwnerHeader); owner != wantOwner {
 					t.Errorf("%s, approved: %v: the file server gets %s %s as %q, want %q", method, isApproved, got.method, got.target, owner, wantOwner)
 				}
 			}

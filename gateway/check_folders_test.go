@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/internal/lifecycle"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 const (
@@ -33,7 +33,7 @@ func startRuleServer(t *testing.T, change ...func(*Config)) *ruleServer {
 	t.Helper()
 	s := new(ruleServer)
 	s.answer = func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set(lengthHeader, "true")
+		w.Header().Set(fileprotocol.LengthHeader, "true")
 	}
 	f := newFront(t, &s.server, change...)
 	s.gate = f.Config.Handler.(*Gateway)
@@ -49,7 +49,7 @@ func (s *ruleServer) putRules(t *testing.T, who sigv4.Credentials, rules string)
 	document, before := "<LifecycleConfiguration>"+rules+"</LifecycleConfiguration>", len(s.got)
 	status, text := send(t, request(t, who, "PUT", s.url, "/lab?lifecycle", sigv4.HexBody([]byte(document)), strings.NewReader(document)))
 	at := slices.IndexFunc(s.got[before:], func(r received) bool { return r.method == "PUT" })
-	if at >= 0 != (status == 200) || at >= 0 && (s.got[before+at].body != document || s.got[before+at].header.Get(lifecycle.AuthorizedHeader) != "true") {
+	if at >= 0 != (status == 200) || at >= 0 && (s.got[before+at].body != document || s.got[before+at].header.Get(fileprotocol.AuthorizedHeader) != "true") {
 		t.Errorf("after the status %d, the server has received %+v", status, s.got[before:])
 	}
 	return status, text
@@ -146,8 +146,8 @@ func TestClientCannotDeclareItsRulesAuthorized(t *testing.T) {
 	settle(t)
 	behind := &server{} // which is not known to be the built-in server
 	document := "<LifecycleConfiguration>" + ruleFor("", expireObjects) + "</LifecycleConfiguration>"
-	send(t, request(t, who, "PUT", front(t, behind), "/lab?lifecycle", sigv4.HexBody([]byte(document)), strings.NewReader(document), lifecycle.AuthorizedHeader, "true"))
-	if len(behind.got) != 1 || behind.got[0].header.Get(lifecycle.AuthorizedHeader) != "" {
+	send(t, request(t, who, "PUT", front(t, behind), "/lab?lifecycle", sigv4.HexBody([]byte(document)), strings.NewReader(document), fileprotocol.AuthorizedHeader, "true"))
+	if len(behind.got) != 1 || behind.got[0].header.Get(fileprotocol.AuthorizedHeader) != "" {
 		t.Errorf("the server has received %+v", behind.got)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/fileprotocol"
 	"github.com/doorward/doorward/sidecar"
 )
 
@@ -122,7 +123,7 @@ func TestTheListOfAHungFileServerOpensNoBucketAndClosesNonePermanently(t *testin
 		const bucket = "<Bucket><Name>%s</Name><CreationDate>%d-01-01T00:00:00Z</CreationDate></Bucket>"
 		year := 2020
 		if isHung.Load() {
-			w.Header().Set(incompleteHeader, "true")
+			w.Header().Set(fileprotocol.IncompleteHeader, "true")
 			year = 1970
 		}
 		fmt.Fprintf(w, "<ListAllMyBucketsResult><Buckets>"+bucket+bucket+"</Buckets></ListAllMyBucketsResult>", "mapped", 2020, "hung", year)

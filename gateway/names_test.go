@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 func TestAmazonsNameAloneEarnsNoTrust(t *testing.T) {
@@ -86,7 +87,7 @@ func TestOnlyTheBuiltInServerLosesTheGuardForFolders(t *testing.T) {
 	for _, row := range []struct {
 		declared []string
 		status   int
-	}{{nil, http.StatusConflict}, {[]string{lengthHeader}, http.StatusOK}} {
+	}{{nil, http.StatusConflict}, {[]string{fileprotocol.LengthHeader}, http.StatusOK}} {
 		url, _ := at(t, "own", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Server", "VERSITYGW")
 			for _, name := range row.declared {

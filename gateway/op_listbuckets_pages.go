@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 const (
@@ -52,7 +53,7 @@ func (s *backendServer) allBuckets(ctx context.Context) ([]listedBucket, error) 
 	isOutdated := false
 	all, err := fetchAllPages(url.Values{}, func(query url.Values, page *buckets) error {
 		header, err := s.read(ctx, http.MethodGet, "", "", query, page)
-		isOutdated = isOutdated || s.config.sharedFiles && header[incompleteHeader] != nil
+		isOutdated = isOutdated || s.config.sharedFiles && header[fileprotocol.IncompleteHeader] != nil
 		return err
 	})
 	if err == nil && isOutdated {

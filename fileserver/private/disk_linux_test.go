@@ -15,8 +15,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"golang.org/x/sys/unix"
 
-	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
+	"github.com/doorward/doorward/internal/fileprotocol"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -79,14 +79,14 @@ func TestAFullDiskStopsOnlyUploads(t *testing.T) {
 	id, upload := s.put("large", large, ""), s.simple.Begin("parts").SendAll("part")
 	s.awaitFinding("", "")
 	s.leave(testReserve + 6<<20)
-	s.awaitFinding(fileserver.DiskSpaceLow, "must leave 32 MiB")
+	s.awaitFinding(fileprotocol.DiskSpaceLow, "must leave 32 MiB")
 	if space := s.files.Space(); space == nil || space.Free < testReserve || space.Free > testReserve+7<<20 || space.Used < 800<<20 {
 		t.Errorf("the space is %+v", space)
 	}
 	s.put("small", "x", "")
 	s.simple.WantCode(s.simple.Put("second", large), "InsufficientStorage")
 	s.leave(4 << 20)
-	s.awaitFinding(fileserver.DiskFull, "MiB free")
+	s.awaitFinding(fileprotocol.DiskFull, "MiB free")
 	_, begun := s.CreateMultipartUpload(s.ctx, &s3.CreateMultipartUploadInput{Bucket: s.bucket, Key: new("b")})
 	_, copied := s.UploadPartCopy(s.ctx, &s3.UploadPartCopyInput{Bucket: s.bucket, Key: &upload.Key, UploadId: &upload.ID, PartNumber: new(int32(2)), CopySource: new("bucket/small")})
 	for _, err := range []error{s.simple.Put("small", "y"), s.simple.Put("dir/", ""), s.copy("b", "small"), begun, copied, upload.Send(2, "x"), upload.Complete(1)} {
@@ -134,7 +134,7 @@ func TestAServerStartsOnAReadOnlyDisk(t *testing.T) {
 	if err := s.simple.Put("a", "three"); !strings.Contains(fmt.Sprint(err), "read-only") {
 		t.Errorf("an upload: %v", err)
 	}
-	s.awaitFinding(fileserver.DiskFailing, "read-only")
+	s.awaitFinding(fileprotocol.DiskFailing, "read-only")
 	must(t, unix.Mount("", s.disk.Dir, "", unix.MS_REMOUNT, ""))
 	s.awaitFinding("", "")
 	s.put("a", "three", "")
@@ -144,11 +144,11 @@ func TestAFailedDiskIsReportedWithoutRequests(t *testing.T) {
 	s := startOnDisk(t)
 	s.files.probe.Timeout = time.Second
 	thaw := s.disk.Freeze()
-	s.awaitFinding(fileserver.DiskFailing, "does not respond")
+	s.awaitFinding(fileprotocol.DiskFailing, "does not respond")
 	thaw()
 	s.awaitFinding("", "")
 	s.disk.CutPower(false)
-	s.awaitFinding(fileserver.DiskFailing, "input/output error")
+	s.awaitFinding(fileprotocol.DiskFailing, "input/output error")
 }
 
 func TestDeletionsThatCopyLeaveHalfOfTheReserve(t *testing.T) {

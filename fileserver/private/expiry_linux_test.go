@@ -8,9 +8,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 func TestPartsThatCannotBeRemovedAreReportedUntilTheyAreGone(t *testing.T) {
@@ -24,13 +24,13 @@ func TestPartsThatCannotBeRemovedAreReportedUntilTheyAreGone(t *testing.T) {
 	must(t, unix.Mount("tmpfs", busy, "tmpfs", 0, "")) // not even root can remove a mount point
 	must(t, u.Abort())
 	files.ExpireUploads(t.Context(), time.Time{})
-	if causes := files.Findings()[fileserver.PartsNotRemoved]; len(causes) != 1 {
+	if causes := files.Findings()[fileprotocol.PartsNotRemoved]; len(causes) != 1 {
 		t.Errorf("the findings are %q", causes)
 	}
 	left, _ := filepath.Glob("bucket/*/*/busy")
 	must(t, unix.Unmount(left[0], 0))
 	files.ExpireUploads(t.Context(), time.Time{})
-	if _, err := os.Lstat(left[0]); err == nil || len(files.Findings()[fileserver.PartsNotRemoved]) > 0 {
+	if _, err := os.Lstat(left[0]); err == nil || len(files.Findings()[fileprotocol.PartsNotRemoved]) > 0 {
 		t.Errorf("%s remains, or the findings %q", left[0], files.Findings())
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/fileserver/internal/probe"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 const (
@@ -24,17 +25,17 @@ const (
 
 // Findings implements [fileserver.Backend].
 func (b *Backend) Findings() fileserver.Findings {
-	found := fileserver.Findings{fileserver.PartsNotRemoved: b.failedRemovals.Causes(), fileserver.ExpiryFailing: b.failedSweeps.describe()}
+	found := fileserver.Findings{fileprotocol.PartsNotRemoved: b.failedRemovals.Causes(), fileprotocol.ExpiryFailing: b.failedSweeps.describe()}
 	if code, cause := b.diagnoseDisk(); cause != "" {
 		found[code] = []string{fmt.Sprintf("the disk of %s %s", b.dirs.objects, cause)}
 	}
-	if found[fileserver.DiskFailing] == nil { // otherwise this could hang
-		found[fileserver.FilesDamaged] = b.damaged.describe()
-		found[fileserver.VersionsMissing] = b.describeUnproven()
+	if found[fileprotocol.DiskFailing] == nil { // otherwise this could hang
+		found[fileprotocol.FilesDamaged] = b.damaged.describe()
+		found[fileprotocol.VersionsMissing] = b.describeUnproven()
 		if cause := b.pause.describe(); cause != "" {
-			found[fileserver.ExpiryPaused] = []string{cause}
+			found[fileprotocol.ExpiryPaused] = []string{cause}
 		}
-		found[fileserver.ExpiryFailing] = slices.Concat(found[fileserver.ExpiryFailing], b.describeUnswept())
+		found[fileprotocol.ExpiryFailing] = slices.Concat(found[fileprotocol.ExpiryFailing], b.describeUnswept())
 	}
 	return found
 }
@@ -57,18 +58,18 @@ func (b *Backend) diagnoseDisk() (code, cause string) {
 	switch {
 	case err == probe.ErrHung:
 		b.usage.Store(nil)
-		return fileserver.DiskFailing, err.Error()
+		return fileprotocol.DiskFailing, err.Error()
 	case err == syscall.ENOSPC || err == syscall.EDQUOT:
-		return fileserver.DiskFull, "rejects a small write: " + err.Error()
+		return fileprotocol.DiskFull, "rejects a small write: " + err.Error()
 	case err != nil:
-		return fileserver.DiskFailing, "fails a small write: " + err.Error()
+		return fileprotocol.DiskFailing, "fails a small write: " + err.Error()
 	case usage == nil: // the disk has just recovered from a hang, and the next probe measures it
 		return "", ""
 	}
 	if cause := b.reserve.findShortage(usage, checkInterval, 1); cause != "" {
-		return fileserver.DiskFull, cause
+		return fileprotocol.DiskFull, cause
 	}
-	return fileserver.DiskSpaceLow, b.reserve.findShortage(usage, (usage.Used+usage.Free)/lowShare, usage.inodes/lowShare)
+	return fileprotocol.DiskSpaceLow, b.reserve.findShortage(usage, (usage.Used+usage.Free)/lowShare, usage.inodes/lowShare)
 }
 
 func (b *Backend) testDisk() error {

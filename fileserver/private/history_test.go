@@ -13,12 +13,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
-	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/condition"
 	"github.com/doorward/doorward/fileserver/internal/listing"
 	"github.com/doorward/doorward/fileserver/internal/payload"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 // wantFinding takes "" for none.
@@ -53,7 +53,7 @@ func TestMissingVersionsStopChangesUntilTheyReturnOrAreGivenUp(t *testing.T) {
 		must(t, os.Rename(versions, versions+"-away"))
 		s = startWithClock(t, dirs)
 		s.files.guard = nil
-		wantFinding(t, s.files, fileserver.VersionsMissing, "create the empty file "+versions+"/.sgwtmp/history-")
+		wantFinding(t, s.files, fileprotocol.VersionsMissing, "create the empty file "+versions+"/.sgwtmp/history-")
 		s.setVersioning("Enabled") // must not bind the bucket again
 		s.sweepAfter(day)
 		_, read := s.files.OpenObject(&call.Request{Bucket: "bucket", Key: "a", Version: old})
@@ -73,7 +73,7 @@ func TestMissingVersionsStopChangesUntilTheyReturnOrAreGivenUp(t *testing.T) {
 		s.put("new", "x", "")
 		s.want("b", "", "abc [] map[]")
 		must(t, os.Rename(versions+"-away", versions))
-		wantFinding(t, s.files, fileserver.VersionsMissing, "")
+		wantFinding(t, s.files, fileprotocol.VersionsMissing, "")
 		s.sweepAfter(day)
 		if found, markers := s.versions("a"); len(found) != 1 || len(markers) != 1 {
 			t.Errorf("versions %v, markers %v", found, markers)
@@ -81,7 +81,7 @@ func TestMissingVersionsStopChangesUntilTheyReturnOrAreGivenUp(t *testing.T) {
 
 		must(t, os.RemoveAll(versions))
 		s.sweepAfter(day)
-		_, file, _ := strings.Cut(s.files.Findings()[fileserver.VersionsMissing][0], "create the empty file ")
+		_, file, _ := strings.Cut(s.files.Findings()[fileprotocol.VersionsMissing][0], "create the empty file ")
 		must(t, os.MkdirAll(filepath.Dir(file), 0o700))
 		must(t, os.WriteFile(file, nil, 0o600))
 		s.sweepAfter(day)
@@ -108,7 +108,7 @@ func TestOnlyAStartOrASettingBindsABucket(t *testing.T) {
 			t.Errorf("an overwrite returns %v", err)
 		}
 		s.versions("a")
-		wantFinding(t, s.files, fileserver.VersionsMissing, "start the server again")
+		wantFinding(t, s.files, fileprotocol.VersionsMissing, "start the server again")
 		bind()
 		must(t, s.files.putEmpty("a"))
 	}

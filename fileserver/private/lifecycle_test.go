@@ -15,13 +15,13 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/internal/call"
-	"github.com/doorward/doorward/internal/lifecycle"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 // send returns the status and the body of the response to a gateway's request.
 func (s *server) send(method, target, body string) string {
 	r := httptest.NewRequest(method, target, strings.NewReader(body))
-	r.Header.Set(lifecycle.AuthorizedHeader, "true")
+	r.Header.Set(fileprotocol.AuthorizedHeader, "true")
 	response, err := fileserver.NewHandler(s.files, fileserver.Config{}).RoundTrip(r)
 	must(s.t, err)
 	defer response.Body.Close()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 func TestExpiryPausesAfterACrashOrALongStop(t *testing.T) {
@@ -72,8 +73,8 @@ func TestMaintainAppliesRulesAfterADayOfRunningTime(t *testing.T) {
 				if exists("bucket/a") != (night < 2) {
 					t.Fatalf("before night %d, the object exists: %v", night, night == 2)
 				}
-				wantFinding(t, files, fileserver.ExpiryPaused, map[bool]string{true: "nothing expires until 20"}[night < 2])
-				wantFinding(t, files, fileserver.ExpiryFailing, "")
+				wantFinding(t, files, fileprotocol.ExpiryPaused, map[bool]string{true: "nothing expires until 20"}[night < 2])
+				wantFinding(t, files, fileprotocol.ExpiryFailing, "")
 			})
 			time.Sleep(14 * time.Hour)
 		}
@@ -87,7 +88,7 @@ func TestTheOperatorEndsOnlyTheRunningPause(t *testing.T) {
 		var snapshot []byte
 		maintain(t, dirs, time.Minute, func(files *Backend) {
 			must(t, os.WriteFile(dirs.pauseFile(), []byte("0\n"), 0o600))
-			wantFinding(t, files, fileserver.ExpiryPaused, "")
+			wantFinding(t, files, fileprotocol.ExpiryPaused, "")
 			snapshot, _ = os.ReadFile(dirs.pauseFile())
 			time.Sleep(2 * time.Hour)
 			if exists("bucket/a") {
@@ -95,7 +96,7 @@ func TestTheOperatorEndsOnlyTheRunningPause(t *testing.T) {
 			}
 		})
 		must(t, os.WriteFile(dirs.pauseFile(), snapshot, 0o600))
-		maintain(t, dirs, time.Minute, func(files *Backend) { wantFinding(t, files, fileserver.ExpiryPaused, "nothing expires") })
+		maintain(t, dirs, time.Minute, func(files *Backend) { wantFinding(t, files, fileprotocol.ExpiryPaused, "nothing expires") })
 	})
 }
 
@@ -112,9 +113,9 @@ func TestFrequentRestartsAreAFindingAfterTwoDays(t *testing.T) {
 			})
 		}
 		maintain(t, dirs, time.Minute, func(files *Backend) {
-			wantFinding(t, files, fileserver.ExpiryFailing, "no sweep of the bucket bucket")
+			wantFinding(t, files, fileprotocol.ExpiryFailing, "no sweep of the bucket bucket")
 			time.Sleep(time.Hour)
-			wantFinding(t, files, fileserver.ExpiryFailing, "")
+			wantFinding(t, files, fileprotocol.ExpiryFailing, "")
 		})
 	})
 }

@@ -57,7 +57,7 @@ func (r *sweepResult) report(log io.Writer, bucket string) {
 	logIf(r.failures, "%d failures, the first at %s", r.failures, r.firstFailure)
 }
 
-// failedSweeps has the causes of [fileserver.ExpiryFailing]: the places at which the last two sweeps have failed.
+// failedSweeps has the causes of [fileprotocol.ExpiryFailing]: the places at which the last two sweeps have failed.
 type failedSweeps struct {
 	mu           sync.Mutex
 	last, causes []string

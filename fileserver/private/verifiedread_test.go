@@ -12,9 +12,9 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 // flipByte damages one byte of a file, or repairs it.
@@ -86,7 +86,7 @@ func TestNoByteOfADamagedBlockIsSent(t *testing.T) {
 		}
 		wantDamaged := func(want string) {
 			t.Helper()
-			if got := fmt.Sprint(files.Findings()[fileserver.FilesDamaged]); !strings.HasSuffix(got, want) {
+			if got := fmt.Sprint(files.Findings()[fileprotocol.FilesDamaged]); !strings.HasSuffix(got, want) {
 				t.Errorf("the finding is %s, want %s", got, want)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/fileserver"
-	"github.com/doorward/doorward/internal/lifecycle"
+	"github.com/doorward/doorward/internal/fileprotocol"
 	"github.com/doorward/doorward/internal/subprocess"
 	"github.com/doorward/doorward/internal/xmlbomb"
 )
@@ -25,7 +25,7 @@ func TestTheMemoryForADocumentFollowsItsSize(t *testing.T) {
 		xmlbomb.Check(t, size, func(method, target, document string) {
 			r := httptest.NewRequest(method, target, strings.NewReader(document))
 			sum := md5.Sum([]byte(document))
-			r.Header = http.Header{"Content-Md5": {base64.StdEncoding.EncodeToString(sum[:])}, lifecycle.AuthorizedHeader: {"true"}}
+			r.Header = http.Header{"Content-Md5": {base64.StdEncoding.EncodeToString(sum[:])}, fileprotocol.AuthorizedHeader: {"true"}}
 			if _, err := h.RoundTrip(r); err != nil {
 				t.Fatal(err)
 			}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/fault"
+	"github.com/doorward/doorward/internal/fileprotocol"
 	"github.com/doorward/doorward/internal/printable"
 )
 
@@ -54,7 +55,7 @@ func (s *server) ListBuckets(in *call.Request) ([]string, error) {
 	}
 	names, err := s.listBucketNames()
 	if err == errUnavailable && len(s.mapped) > 0 {
-		in.Response.Set(incompleteHeader, "true")
+		in.Response.Set(fileprotocol.IncompleteHeader, "true")
 		err = nil
 	}
 	return names, err

@@ -30,18 +30,3 @@ type Config struct {
 	Disk durable.Syncer
 	Log  io.Writer // receives notices for the operator
 }
-
-// The headers between the gateway and this backend.
-const (
-	// ownerHeader holds the caller's UID:GID. The gateway signs it, and never forwards it from a client.
-	ownerHeader = "X-Amz-Doorward-Owner"
-	// measureHeader marks the gateway's own listings, which measure storage usage or, with the value compare, verify a copy.
-	measureHeader = "X-Amz-Doorward-Measure"
-	// deniedHeader holds the uid for which the file system has denied the request.
-	deniedHeader = "X-Doorward-Denied-Uid"
-	// incompleteHeader marks a listing that omits unreadable folders, links, or files whose names are not valid keys. It also
-	// marks a list of buckets that may be outdated.
-	incompleteHeader = "X-Doorward-Incomplete"
-	// sharedHeader marks each listing of objects, so that the console can warn that a copy has another owner.
-	sharedHeader = "X-Doorward-Shared-Files"
-)

@@ -13,19 +13,20 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/internal/probe"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 // Findings implements [fileserver.Backend].
 func (s *server) Findings() fileserver.Findings {
-	found := fileserver.Findings{fileserver.PartsNotRemoved: s.failedRemovals.Causes(), fileserver.FileAccessStalled: s.describeStalls()}
+	found := fileserver.Findings{fileprotocol.PartsNotRemoved: s.failedRemovals.Causes(), fileprotocol.FileAccessStalled: s.describeStalls()}
 	unavailable := func(format string, args ...any) {
-		found[fileserver.DirectoryUnavailable] = append(found[fileserver.DirectoryUnavailable], fmt.Sprintf(format, args...))
+		found[fileprotocol.DirectoryUnavailable] = append(found[fileprotocol.DirectoryUnavailable], fmt.Sprintf(format, args...))
 	}
 	if err := s.findVolumes(); err != nil {
 		unavailable("the mounts cannot be checked: %v", err)
 	}
-	found[fileserver.StateOnOtherMount] = s.describeDistantStates()
-	found[fileserver.GroupLookupFailed] = s.groups.describeFailures(s.allowsGID)
+	found[fileprotocol.StateOnOtherMount] = s.describeDistantStates()
+	found[fileprotocol.GroupLookupFailed] = s.groups.describeFailures(s.allowsGID)
 	all := s.loadVolumes()
 	for _, v := range all { // so that their timeouts overlap
 		v.probe.Start()
@@ -36,7 +37,7 @@ func (s *server) Findings() fileserver.Findings {
 	err := s.topVolume.check()
 	if err == nil {
 		s.topVolume.caseProbe.Start()
-		found[fileserver.DirectoriesUnserved], err = s.describeUnserved()
+		found[fileprotocol.DirectoriesUnserved], err = s.describeUnserved()
 	}
 	if err != nil {
 		unavailable("the served directory %q %v", s.Dir, err)
@@ -65,13 +66,13 @@ func (s *server) Space() *fileserver.Space { return nil }
 // logFindings reports all causes at the start. Status shows only the first few.
 func (s *server) logFindings() error {
 	found := s.Findings()
-	for _, cause := range found[fileserver.DirectoryUnavailable] {
+	for _, cause := range found[fileprotocol.DirectoryUnavailable] {
 		fmt.Fprintln(s.Log, "doorward-s3:", cause)
 	}
-	for _, cause := range found[fileserver.StateOnOtherMount] {
+	for _, cause := range found[fileprotocol.StateOnOtherMount] {
 		fmt.Fprintln(s.Log, "doorward-s3:", cause+": add state=DIRECTORY to its line in", s.Buckets)
 	}
-	for _, cause := range found[fileserver.DirectoriesUnserved] {
+	for _, cause := range found[fileprotocol.DirectoriesUnserved] {
 		fmt.Fprintln(s.Log, "doorward-s3:", cause, "in the file of the option --buckets")
 	}
 	return nil

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 func TestAUserWhoLosesHerGroupsIsUnavailableAndReported(t *testing.T) {
@@ -20,7 +20,7 @@ func TestAUserWhoLosesHerGroupsIsUnavailableAndReported(t *testing.T) {
 	cache.store(alice, []int{project}, nil, past) // this host does not have her
 	for range 2 {
 		s.Want("a", "ServiceUnavailable")
-		s.awaitFinding(fileserver.GroupLookupFailed, "uid 61001: the host does not find the user")
+		s.awaitFinding(fileprotocol.GroupLookupFailed, "uid 61001: the host does not find the user")
 		cache.store(alice, nil, errUnknownUser, past)
 	}
 	must(t, s.As(bob, users).Put("a", "x"))
@@ -32,8 +32,8 @@ func TestAUserWhoLosesHerGroupsIsUnavailableAndReported(t *testing.T) {
 func TestAFailedLookupIsRepeatedWithoutARequest(t *testing.T) {
 	s := startSite(t, t.TempDir(), openWithoutRoot)
 	s.server.groups.store(0, nil, errors.New("timeout"), time.Now().Add(-time.Hour))
-	s.awaitFinding(fileserver.GroupLookupFailed, "timeout")
-	s.awaitFinding(fileserver.GroupLookupFailed, "")
+	s.awaitFinding(fileprotocol.GroupLookupFailed, "timeout")
+	s.awaitFinding(fileprotocol.GroupLookupFailed, "")
 }
 
 func TestAUIDIsNotTakenForALogin(t *testing.T) {

@@ -17,6 +17,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 // startLinked has the file blobs/1 and the empty folder model.
@@ -39,18 +41,18 @@ func (s *site) wantPage(prefix, want string, wantsIncomplete bool, options ...fu
 	for _, o := range out.Contents {
 		keys = append(keys, *o.Key)
 	}
-	isIncomplete := awsmiddleware.GetRawResponse(out.ResultMetadata).(*smithyhttp.Response).Header.Get(incompleteHeader) != ""
+	isIncomplete := awsmiddleware.GetRawResponse(out.ResultMetadata).(*smithyhttp.Response).Header.Get(fileprotocol.IncompleteHeader) != ""
 	if got := strings.Join(keys, " "); got != want || isIncomplete != wantsIncomplete {
 		s.T.Errorf("%q lists %q, incomplete: %v; want %q, %v", prefix, got, isIncomplete, want, wantsIncomplete)
 	}
 }
 
 func measuring(o *s3.Options) {
-	o.APIOptions = append(o.APIOptions, smithyhttp.SetHeaderValue(measureHeader, "true"))
+	o.APIOptions = append(o.APIOptions, smithyhttp.SetHeaderValue(fileprotocol.MeasureHeader, "true"))
 }
 
 func comparing(o *s3.Options) {
-	o.APIOptions = append(o.APIOptions, smithyhttp.SetHeaderValue(measureHeader, "compare"))
+	o.APIOptions = append(o.APIOptions, smithyhttp.SetHeaderValue(fileprotocol.MeasureHeader, "compare"))
 }
 
 func TestTheComparisonOfACopyListsTheLinksThatAreObjects(t *testing.T) {

@@ -18,8 +18,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"golang.org/x/sys/unix"
 
-	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
+	"github.com/doorward/doorward/internal/fileprotocol"
 	"github.com/doorward/doorward/internal/textfile/textfiletest"
 	"github.com/doorward/doorward/internal/wait"
 )
@@ -202,7 +202,7 @@ func TestALinkCannotRedirectAMappedBucket(t *testing.T) {
 		t.Errorf("the bucket is served, and has %q", content)
 	}
 	wantFile(t, root+"/secret/data/a", "secret")
-	s.awaitFinding(fileserver.DirectoryUnavailable, "of the bucket data has a symbolic link in its path")
+	s.awaitFinding(fileprotocol.DirectoryUnavailable, "of the bucket data has a symbolic link in its path")
 }
 
 func TestTheDirectoriesAboveAMappedBucketRestrictItsCallers(t *testing.T) {
@@ -233,8 +233,8 @@ func TestEachUnservedDirectoryIsReportedWithALineThatMapsIt(t *testing.T) {
 	s.stop()
 	s = startMapped(t, root, lines, openWithoutRoot)
 	s.wantBuckets("bucket chm123 linked odd-name pi-smith pi-smith-2 pi-smith-3 project project-ml")
-	s.awaitFinding(fileserver.DirectoriesUnserved, "")
-	s.awaitFinding(fileserver.DirectoryUnavailable, "")
+	s.awaitFinding(fileprotocol.DirectoriesUnserved, "")
+	s.awaitFinding(fileprotocol.DirectoryUnavailable, "")
 }
 
 func TestAReadOnlyTreeIsServed(t *testing.T) {
@@ -289,7 +289,7 @@ func TestAHungMountAffectsOnlyItsBucket(t *testing.T) {
 			})
 			s.In("scans").Want("a", "ServiceUnavailable")
 			s.WantCode(s.In("scans").Put("a", "x"), "ServiceUnavailable")
-			s.awaitFinding(fileserver.DirectoryUnavailable, "of the bucket scans does not respond")
+			s.awaitFinding(fileprotocol.DirectoryUnavailable, "of the bucket scans does not respond")
 			s.wantBuckets("bucket scans")
 			s.Begin("idle").SendAll("part")
 			s.server.ExpireUploads(context.Background(), time.Now().Add(time.Hour))
@@ -298,7 +298,7 @@ func TestAHungMountAffectsOnlyItsBucket(t *testing.T) {
 				t.Error("an upload of another bucket has not expired")
 			}
 			restore()
-			s.awaitFinding(fileserver.DirectoryUnavailable, "")
+			s.awaitFinding(fileprotocol.DirectoryUnavailable, "")
 			wait.For(t, func() error { return s.In("scans").Put("a", "x") })
 		})
 	}
@@ -309,12 +309,12 @@ func TestPartsThatCannotBeRemovedAreReportedUntilTheyAreGone(t *testing.T) {
 	u := s.Begin("a").SendAll("part")
 	must(t, os.WriteFile(s.stagingOf(u)+"/foreign", nil, 0o600))
 	must(t, u.Abort())
-	s.awaitFinding(fileserver.PartsNotRemoved, s.stagingOf(u))
+	s.awaitFinding(fileprotocol.PartsNotRemoved, s.stagingOf(u))
 	s.expireAll()
-	s.awaitFinding(fileserver.PartsNotRemoved, s.stagingOf(u))
+	s.awaitFinding(fileprotocol.PartsNotRemoved, s.stagingOf(u))
 	must(t, os.RemoveAll(s.stagingOf(u)))
 	s.server.ExpireUploads(t.Context(), time.Time{})
-	s.awaitFinding(fileserver.PartsNotRemoved, "")
+	s.awaitFinding(fileprotocol.PartsNotRemoved, "")
 }
 
 var mappingSeeds = []string{"one /a b\n# c\ntwo \"/b\\n\"", "one /a/../b", "one\u00a0/a", "one //", "one /a state=/b c", `one "/a state=/b" state="/c"`, `one "/a\x00"`, "1 0 8:1 /a\\040b /c rw - ext4"}

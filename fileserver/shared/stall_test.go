@@ -13,7 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"golang.org/x/sys/unix"
 
-	"github.com/doorward/doorward/fileserver"
+	"github.com/doorward/doorward/internal/fileprotocol"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -50,13 +50,13 @@ func TestHungWritesAreReportedAndAffectOnlyTheWritesOfTheirBucket(t *testing.T) 
 		}
 	})
 	<-frozen
-	s.awaitFinding(fileserver.FileAccessStalled, "a write at \""+root+"/projects/scans/a\" in the bucket scans")
+	s.awaitFinding(fileprotocol.FileAccessStalled, "a write at \""+root+"/projects/scans/a\" in the bucket scans")
 	s.WantCode(s.In("scans").Put("b", "x"), "ServiceUnavailable")
 	s.In("scans").Want("old", "x")
 	must(t, s.Put("a", "x"))
 	thaw()
 	stuck.Wait()
-	s.awaitFinding(fileserver.FileAccessStalled, "")
+	s.awaitFinding(fileprotocol.FileAccessStalled, "")
 	must(t, s.In("scans").Put("b", "x"))
 }
 
@@ -81,12 +81,12 @@ func TestAHungMountDeepInABucketIsReportedAndAffectsNoOtherBucket(t *testing.T) 
 		return strings.Contains(fmt.Sprint(s.server.describeStalls()), "a-scans") && len(s.Uploads()) == 0
 	})
 	awaitExpiry("bucket")
-	s.awaitFinding(fileserver.FileAccessStalled, "in the bucket a-scans")
+	s.awaitFinding(fileprotocol.FileAccessStalled, "in the bucket a-scans")
 	s.WantCode(s.In("a-scans").Put("2026/raw/b", "x"), "ServiceUnavailable")
 	must(t, s.Put("a", "x"))
 	s.wantBuckets("a-scans bucket")
 	restore()
-	s.awaitFinding(fileserver.FileAccessStalled, "")
+	s.awaitFinding(fileprotocol.FileAccessStalled, "")
 }
 
 func TestALockExcludesOnlyItsName(t *testing.T) {
@@ -135,7 +135,7 @@ func TestAHungStateDirectoryIsReportedAndStopsNoRead(t *testing.T) {
 		return files
 	})
 	scans := s.In("scans")
-	s.awaitFinding(fileserver.DirectoryUnavailable, "the state directory")
+	s.awaitFinding(fileprotocol.DirectoryUnavailable, "the state directory")
 	scans.Want("a", "x")
 	if got := scans.List(""); got != "a" {
 		t.Errorf("the bucket lists %q", got)
@@ -147,6 +147,6 @@ func TestAHungStateDirectoryIsReportedAndStopsNoRead(t *testing.T) {
 		s.WantCode(err, "ServiceUnavailable")
 	}
 	thaw()
-	s.awaitFinding(fileserver.DirectoryUnavailable, "")
+	s.awaitFinding(fileprotocol.DirectoryUnavailable, "")
 	wait.For(t, func() error { return scans.Put("a", "y") })
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"github.com/doorward/doorward/fileserver"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 const defaultStateLine = "scans ROOT/far/scans"
@@ -95,7 +95,7 @@ func TestAServerWithAnOutdatedMappingStoresNoSecondState(t *testing.T) {
 	if _, err := outdated.CreateMultipartUpload(t.Context(), &s3.CreateMultipartUploadInput{Bucket: new("scans"), Key: new("a")}); err == nil {
 		t.Error("the server has begun an upload that no other server finds")
 	}
-	outdated.awaitFinding(fileserver.DirectoryUnavailable, root+"/far/state")
+	outdated.awaitFinding(fileprotocol.DirectoryUnavailable, root+"/far/state")
 	outdated.WantCode(outdated.In("scans").Put("a", "without the other server's locks"), "ServiceUnavailable")
 	must(t, outdated.Put("a", "x"))
 }
@@ -104,7 +104,7 @@ func TestARemovedLineDoesNotForgetTheStateDirectory(t *testing.T) {
 	root := newTreeWithState(t)
 	must(t, openMapping(t, root, ownStateLine))
 	s := startMapped(t, root, "", openWithoutRoot)
-	s.awaitFinding(fileserver.DirectoryUnavailable, "")
+	s.awaitFinding(fileprotocol.DirectoryUnavailable, "")
 	if openMapping(t, root, defaultStateLine) == nil {
 		t.Error("the bucket returns without its state")
 	}
@@ -141,10 +141,10 @@ func TestASubdirectoryWithTheNameOfARemovedLineStopsOnlyItsOwnWrites(t *testing.
 	must(t, openMapping(t, root, ownStateLine))
 	must(t, os.Mkdir(root+"/projects/scans", 0o777))
 	s := startMapped(t, root, "", openWithoutRoot)
-	s.awaitFinding(fileserver.DirectoryUnavailable, root+"/far/state")
+	s.awaitFinding(fileprotocol.DirectoryUnavailable, root+"/far/state")
 	s.WantCode(s.In("scans").Put("a", "x"), "ServiceUnavailable")
 	must(t, s.Put("a", "x"))
-	must(t, runRemedy(t, s.server.Findings()[fileserver.DirectoryUnavailable][0]))
-	s.awaitFinding(fileserver.DirectoryUnavailable, "")
+	must(t, runRemedy(t, s.server.Findings()[fileprotocol.DirectoryUnavailable][0]))
+	s.awaitFinding(fileprotocol.DirectoryUnavailable, "")
 	must(t, s.In("scans").Begin("a").SendAll("x").Complete(1))
 }

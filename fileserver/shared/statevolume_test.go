@@ -19,8 +19,8 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 	"golang.org/x/sys/unix"
 
-	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/internal/probe"
+	"github.com/doorward/doorward/internal/fileprotocol"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -69,7 +69,7 @@ func TestABucketWithItsOwnStateNeedsNoOtherDirectory(t *testing.T) {
 	must(t, err)
 	out, err := s.ListBuckets(t.Context(), new(s3.ListBucketsInput))
 	must(t, err)
-	if len(out.Buckets) != 2 || awsmiddleware.GetRawResponse(out.ResultMetadata).(*smithyhttp.Response).Header.Get(incompleteHeader) == "" {
+	if len(out.Buckets) != 2 || awsmiddleware.GetRawResponse(out.ResultMetadata).(*smithyhttp.Response).Header.Get(fileprotocol.IncompleteHeader) == "" {
 		t.Errorf("the list has %d buckets, or is not marked incomplete", len(out.Buckets))
 	}
 	wait.Until(t, "the upload has expired", func() bool {
@@ -88,12 +88,12 @@ func TestAnUnusableStateDirectoryStopsOnlyItsWritesUntilItsRemedy(t *testing.T) 
 		must(t, os.WriteFile(root+"/far/scans/old", []byte("x"), 0o644))
 		must(t, prepare(root+"/far/state"))
 		s := startMapped(t, root, ownStateLine, openWithoutRoot)
-		s.awaitFinding(fileserver.DirectoryUnavailable, want)
+		s.awaitFinding(fileprotocol.DirectoryUnavailable, want)
 		s.WantCode(s.In("scans").Put("a", "x"), "ServiceUnavailable")
 		s.In("scans").Want("old", "x")
 		must(t, s.Put("a", "x"))
-		must(t, runRemedy(t, s.server.Findings()[fileserver.DirectoryUnavailable][0]))
-		s.awaitFinding(fileserver.DirectoryUnavailable, "")
+		must(t, runRemedy(t, s.server.Findings()[fileprotocol.DirectoryUnavailable][0]))
+		s.awaitFinding(fileprotocol.DirectoryUnavailable, "")
 		must(t, s.In("scans").Put("a", "x"))
 		s.stop()
 	}
@@ -107,7 +107,7 @@ func TestNoOtherDirectoryCanReplaceAStateDirectory(t *testing.T) {
 		must(t, s.In("scans").Put("a", "x"))
 		must(t, os.Rename(root+"/far/state", root+"/far/moved"))
 		must(t, replace(root+"/far/other", root+"/far/state"))
-		s.awaitFinding(fileserver.DirectoryUnavailable, want)
+		s.awaitFinding(fileprotocol.DirectoryUnavailable, want)
 		s.WantCode(s.In("scans").Put("a", "y"), "ServiceUnavailable")
 		if entries, err := os.ReadDir(root + "/far/state"); err != nil || len(entries) > 0 {
 			t.Errorf("the other directory has %v: %v", entries, err)
@@ -129,7 +129,7 @@ func TestABucketThatNeedsASecondMountIsReported(t *testing.T) {
 		"other ROOT/far/other state=ROOT/far/state":          0,
 	} {
 		s := startMapped(t, root, line, openWithoutRoot)
-		if got := s.server.Findings()[fileserver.StateOnOtherMount]; len(got) != want {
+		if got := s.server.Findings()[fileprotocol.StateOnOtherMount]; len(got) != want {
 			t.Errorf("%q: %q", line, got)
 		}
 		s.stop()

@@ -10,8 +10,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"golang.org/x/sys/unix"
 
-	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 func TestAnUnmountedBucketDoesNotLookEmpty(t *testing.T) {
@@ -35,14 +35,14 @@ func TestAnUnmountedBucketDoesNotLookEmpty(t *testing.T) {
 		if err := s.In(bucket).Put("a", "x"); servertest.Code(err) != "ServiceUnavailable" || !strings.Contains(err.Error(), marker) {
 			t.Errorf("after a restart, an upload to %s returns %v", bucket, err)
 		}
-		s.awaitFinding(fileserver.DirectoryUnavailable, "no longer mounted")
+		s.awaitFinding(fileprotocol.DirectoryUnavailable, "no longer mounted")
 		must(t, os.WriteFile(root+dir+"/moved", nil, 0o644))
 		must(t, list())
 		must(t, os.Remove(root+dir+"/moved"))
 		s.WantCode(list(), "ServiceUnavailable")
 		must(t, os.Remove(marker))
 		must(t, list())
-		s.awaitFinding(fileserver.DirectoryUnavailable, "")
+		s.awaitFinding(fileprotocol.DirectoryUnavailable, "")
 		s.stop()
 	}
 }

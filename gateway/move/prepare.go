@@ -11,7 +11,7 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/gateway/s3list"
-	"github.com/doorward/doorward/internal/lifecycle"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 // Prepare creates the target with the source's settings, except for the rules that lock or expire objects. With result.Rules, it
@@ -87,7 +87,7 @@ func (b *Bucket) apply(ctx context.Context, s *setting, wanted value) (reason st
 	purpose := "apply the setting " + s.title
 	change := Request{Method: http.MethodPut, Query: url.Values{s.subresource: {""}}, Body: wanted.document}
 	if s.kind == v1.DiffersLifecycle && b.Dialect.Product == compat.BuiltIn { // the bucket already has these rules
-		change.Header = http.Header{lifecycle.AuthorizedHeader: {"true"}}
+		change.Header = http.Header{fileprotocol.AuthorizedHeader: {"true"}}
 	}
 	r, err := b.send(ctx, purpose, change)
 	switch {

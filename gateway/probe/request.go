@@ -19,7 +19,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/gateway/s3list"
-	rules "github.com/doorward/doorward/internal/lifecycle"
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 // The contents of an object before and after a write, and the key of the source of copies, which has the new content.
@@ -122,7 +122,7 @@ func (r *run) send(bucket string, q request) (response, error) {
 func (r *run) sendDocument(method, key, subresource, document string) (response, error) {
 	header := headers{"Content-Md5": encodeMD5(document)}
 	if subresource == "lifecycle" && r.Product == compat.BuiltIn {
-		header[rules.AuthorizedHeader] = "true"
+		header[fileprotocol.AuthorizedHeader] = "true"
 	}
 	return r.call(request{method: method, key: key, query: url.Values{subresource: {""}}, body: document, header: header})
 }

@@ -20,8 +20,8 @@ const module = "github.com/doorward/doorward"
 // neighbours: they never import one another.
 var floors = [][]string{
 	{"internal/jsonfault", "internal/platform", "internal/printable", "internal/version"},
-	{"iam", "internal/cache", "internal/clockguard", "internal/debugsocket", "internal/dnscache", "internal/durable", "internal/filelock", "internal/forwarded", "internal/freeport", "internal/glob", "internal/health", "internal/race", "internal/testtransport", "internal/textfile", "internal/tier", "internal/transfer", "internal/turn", "internal/wait"},
-	{"internal/seal", "internal/token", "internal/lockout", "internal/logwriter", "internal/manual", "internal/clientlines", "internal/linkpath", "internal/releases", "internal/service", "authz/form", "authz/head"},
+	{"iam", "internal/cache", "internal/clockguard", "internal/debugsocket", "internal/dnscache", "internal/durable", "internal/filelock", "internal/forwarded", "internal/freeport", "internal/glob", "internal/health", "internal/race", "internal/testtransport", "internal/textfile", "internal/tier", "internal/transfer", "internal/turn", "internal/wait", "internal/xmlbomb"},
+	{"internal/fileprotocol", "internal/seal", "internal/token", "internal/lockout", "internal/logwriter", "internal/manual", "internal/clientlines", "internal/linkpath", "internal/releases", "internal/service", "authz/form", "authz/head"},
 	{"iam/state", "iam/wire", "authz/policy", "authz/sigv4", "authz/s3", "sidecar/protocol"},
 	{"authz", "fsm", "internal/lifecycle", "raft", "sidecar/client"},
 	{"api", "cluster", "sidecar", "console"},

@@ -23,6 +23,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 // Client is the AWS SDK's client without retries, for one bucket.
@@ -53,13 +55,11 @@ func (c Client) With(change func(*s3.Options)) *Client {
 	return &c
 }
 
-const ownerHeader = "X-Amz-Doorward-Owner"
-
 // As returns a client with POSIX IDs, as the gateway sends them.
 func (c Client) As(uid, gid int) *Client {
 	c.owner = fmt.Sprint(uid, ":", gid)
 	return c.With(func(o *s3.Options) {
-		o.APIOptions = append(o.APIOptions, smithyhttp.SetHeaderValue(ownerHeader, c.owner))
+		o.APIOptions = append(o.APIOptions, smithyhttp.SetHeaderValue(fileprotocol.OwnerHeader, c.owner))
 	})
 }
 
@@ -289,7 +289,7 @@ func (c *Client) PutHalf(target, content string) int {
 	Must(c.T, err)
 	r.Header.Set("X-Amz-Content-Sha256", unsigned)
 	if c.owner != "" {
-		r.Header.Set(ownerHeader, c.owner)
+		r.Header.Set(fileprotocol.OwnerHeader, c.owner)
 	}
 	key := aws.Credentials{AccessKeyID: AccessKey, SecretAccessKey: Secret}
 	Must(c.T, signer.NewSigner().SignHTTP(c.T.Context(), key, r, unsigned, "s3", "us-east-1", time.Now()))

@@ -16,6 +16,7 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/internal/fileprotocol"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -107,7 +108,7 @@ func (s *site) awaitRemovals() {
 	if s.isOnNFS() {
 		wait.Until(s.t, "the parts are removed", func() bool {
 			s.files.ExpireUploads(s.t.Context(), time.Time{})
-			return len(s.files.Findings()[fileserver.PartsNotRemoved]) == 0
+			return len(s.files.Findings()[fileprotocol.PartsNotRemoved]) == 0
 		})
 	}
 }
