@@ -75,9 +75,7 @@ func (h *Handler) newExchange(r *http.Request) *exchange {
 	x := &exchange{Handler: h, in: r, length: r.ContentLength}
 	x.body.decoded = cmp.Or[io.ReadCloser](r.Body, http.NoBody)
 	x.body.running = &h.running
-	x.Header = r.Header
-	x.Response = make(http.Header, 8)
-	x.out = http.Response{StatusCode: http.StatusOK, Header: x.Response, Body: http.NoBody, Request: r}
+	x.out = http.Response{StatusCode: http.StatusOK, Header: make(http.Header, 8), Body: http.NoBody, Request: r}
 	x.id = strconv.FormatUint(rand.Uint64()|1<<63, 16)
 	x.set("X-Amz-Request-Id", x.id)
 	return x
@@ -92,6 +90,7 @@ func (x *exchange) respond(rejection error) *http.Response {
 	if err := x.serve(); err != nil {
 		x.writeError(err)
 	}
+	x.writeRemarks()
 	x.addCORSHeaders()
 	return &x.out
 }
@@ -150,6 +149,7 @@ func (x *exchange) parse() error {
 	if slices.ContainsFunc(owners, func(owner string) bool { return owner != x.config.AccessKey }) {
 		return errOtherOwner
 	}
+	x.readCaller()
 	x.Operation = m.result.Operation
 	x.Name = nameOf(&m.result.Place)
 	x.tags = append(x.tags, m.result.RequestTags()...)
@@ -188,13 +188,13 @@ func (x *exchange) writeError(err error) {
 // set omits an empty value. name is in canonical form.
 func (x *exchange) set(name, value string) {
 	if value != "" {
-		x.Response[name] = []string{value}
+		x.out.Header[name] = []string{value}
 	}
 }
 
 // get returns the first value of a header, whose name is in canonical form.
 func (x *exchange) get(name string) string {
-	if values := x.Header[name]; len(values) > 0 {
+	if values := x.in.Header[name]; len(values) > 0 {
 		return values[0]
 	}
 	return ""

@@ -19,10 +19,9 @@ type result struct {
 }
 
 // serveSlowly responds to a slow copy or completion as S3 does: with the status 200, white space, and then the document or the
-// error. The headers that run sets on its own request are lost then.
-func (x *exchange) serveSlowly(run func(*call.Request) (*document, error)) error {
-	own := x.Request
-	own.Response = http.Header{}
+// error. The headers that run sets are lost then. It gets its own request and headers, because it can outlast this call.
+func (x *exchange) serveSlowly(run func(*call.Request, http.Header) (*document, error)) error {
+	own, header := x.Request, http.Header{}
 	done := make(chan result, 1)
 	go func() {
 		var r result
@@ -32,11 +31,12 @@ func (x *exchange) serveSlowly(run func(*call.Request) (*document, error)) error
 			}
 			done <- r
 		}()
-		r.document, r.err = run(&own)
+		r.document, r.err = run(&own, header)
 	}()
 	select {
 	case r := <-done:
-		maps.Copy(x.Response, own.Response)
+		maps.Copy(x.out.Header, header)
+		x.Remarks = own.Remarks
 		if r.err != nil {
 			return r.err
 		}

@@ -19,7 +19,7 @@ var ownerships = []string{call.OwnerEnforced, "BucketOwnerPreferred", "ObjectWri
 
 // hasPrivateACL reports whether the headers grant nothing to others than the owner.
 func (x *exchange) hasPrivateACL() bool {
-	for name := range x.Header {
+	for name := range x.in.Header {
 		if strings.HasPrefix(name, "X-Amz-Grant-") {
 			return false
 		}

@@ -58,7 +58,7 @@ func (x *exchange) applyRule(q cors.Request) (bool, error) {
 	rules, _ := cors.Parse(document) // damaged rules allow nothing
 	rule := rules.Find(q)
 	if rule != nil {
-		rule.SetHeaders(x.Response, q)
+		rule.SetHeaders(x.out.Header, q)
 	}
 	return rule != nil, nil
 }

@@ -140,7 +140,7 @@ func (x *exchange) setObjectHeaders(o *call.Object) {
 	x.set("X-Amz-Storage-Class", storageClass)
 	x.setCacheHeaders(o)
 	x.setDescription(&o.Description)
-	setExpiration(x.Response, o.Expiration)
+	setExpiration(x.out.Header, o.Expiration)
 	for parameter, values := range x.query {
 		if header := overrides[parameter]; header != "" {
 			x.set(header, values[0])

@@ -3,6 +3,7 @@ package fileserver
 import (
 	"cmp"
 	"encoding/xml"
+	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -87,12 +88,12 @@ func (x *exchange) copyPart() error {
 		return err
 	}
 	c.Range = x.get("X-Amz-Copy-Source-Range")
-	return x.serveSlowly(func(r *call.Request) (*document, error) {
+	return x.serveSlowly(func(r *call.Request, header http.Header) (*document, error) {
 		part, err := x.files.CopyPart(r, number, c)
 		if err != nil {
 			return nil, err
 		}
-		setVersions(r, "", c.Source.Version)
+		setVersions(header, "", c.Source.Version)
 		d := newDocument("CopyPartResult")
 		d.addTime("LastModified", time.Now())
 		d.add("ETag", part.ETag)
@@ -170,13 +171,13 @@ func (x *exchange) completeUpload() error {
 		return err
 	}
 	location := string(sigv4.AppendEscaped([]byte("http://"+x.in.Host+"/"+x.Bucket+"/"), x.Key, true))
-	return x.serveSlowly(func(r *call.Request) (*document, error) {
+	return x.serveSlowly(func(r *call.Request, header http.Header) (*document, error) {
 		o, err := x.files.CompleteUpload(r, c)
 		if err != nil {
 			return nil, err
 		}
-		setVersions(r, o.Version, "")
-		setExpiration(r.Response, o.Expiration)
+		setVersions(header, o.Version, "")
+		setExpiration(header, o.Expiration)
 		d := newDocument("CompleteMultipartUploadResult")
 		d.add("Location", location)
 		d.add("Bucket", r.Bucket)

@@ -2,6 +2,7 @@ package fileserver
 
 import (
 	"cmp"
+	"net/http"
 	"strconv"
 
 	"github.com/doorward/doorward/authz/s3"
@@ -34,7 +35,7 @@ func (x *exchange) putObject() error {
 	x.set(versionHeader, o.Version)
 	x.set("X-Amz-Object-Size", strconv.FormatInt(body.Size, 10))
 	x.setChecksum(o.Checksum)
-	setExpiration(x.Response, o.Expiration)
+	setExpiration(x.out.Header, o.Expiration)
 	return nil
 }
 
@@ -51,7 +52,9 @@ func (x *exchange) readCopy() (*call.Copy, error) {
 	source := x.Request
 	source.Name = x.source
 	source.Operation = s3.OpGetObject
-	return &call.Copy{Source: x.source, Conditions: x.readConditions("X-Amz-Copy-Source-")}, x.files.CheckRequest(&source)
+	err := x.files.CheckRequest(&source)
+	x.Remarks = source.Remarks
+	return &call.Copy{Source: x.source, Conditions: x.readConditions("X-Amz-Copy-Source-")}, err
 }
 
 func (x *exchange) copyObject() error {
@@ -62,13 +65,13 @@ func (x *exchange) copyObject() error {
 	if err := x.describeCopy(c); err != nil {
 		return err
 	}
-	return x.serveSlowly(func(r *call.Request) (*document, error) {
+	return x.serveSlowly(func(r *call.Request, header http.Header) (*document, error) {
 		o, err := x.files.CopyObject(r, c)
 		if err != nil {
 			return nil, err
 		}
-		setVersions(r, o.Version, c.Source.Version)
-		setExpiration(r.Response, o.Expiration)
+		setVersions(header, o.Version, c.Source.Version)
+		setExpiration(header, o.Expiration)
 		d := newDocument("CopyObjectResult")
 		d.addTime("LastModified", o.Modified)
 		addStored(d, o)
@@ -100,10 +103,10 @@ func (x *exchange) isReplacing(header string) (bool, error) {
 }
 
 // setVersions sets the IDs of a new version and of its source. Each can be empty.
-func setVersions(r *call.Request, version, source string) {
+func setVersions(header http.Header, version, source string) {
 	for name, id := range map[string]string{versionHeader: version, sourceVersionHeader: source} {
 		if id != "" {
-			r.Response.Set(name, id)
+			header.Set(name, id)
 		}
 	}
 }

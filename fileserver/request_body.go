@@ -50,7 +50,7 @@ var errSeveralChecksums = fault.InvalidRequest("A request can have only one x-am
 
 // findChecksum returns the checksum in the headers, or the zero value.
 func (x *exchange) findChecksum() (sum checksum.Sum, _ error) {
-	for name, values := range x.Header {
+	for name, values := range x.in.Header {
 		algorithm := checksum.AlgorithmOf(name)
 		if algorithm == "" || len(values) == 0 {
 			continue
@@ -99,7 +99,7 @@ func decodeDigest(text string, size int) []byte {
 // newBody returns the body with the checks that the headers demand. sum is that of the body.
 func (x *exchange) newBody(sum checksum.Sum) (payload.Body, error) {
 	body := payload.Body{Reader: &x.body, Size: x.length, Checksum: sum}
-	if values := x.Header["Content-Md5"]; len(values) > 0 {
+	if values := x.in.Header["Content-Md5"]; len(values) > 0 {
 		body.MD5 = decodeDigest(values[0], md5.Size)
 		if body.MD5 == nil {
 			return body, fault.BadRequest("InvalidDigest", "Content-MD5 is not an MD5 in base64.")

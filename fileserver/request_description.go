@@ -54,7 +54,7 @@ func (x *exchange) readDescription() (d call.Description, err error) {
 func (x *exchange) readProperties() (p call.Properties, err error) {
 	p = call.Properties{
 		ContentType:        cmp.Or(x.get("Content-Type"), "binary/octet-stream"),
-		ContentEncoding:    strings.Join(s3.RemoveChunkedCoding(x.Header["Content-Encoding"]), ""),
+		ContentEncoding:    strings.Join(s3.RemoveChunkedCoding(x.in.Header["Content-Encoding"]), ""),
 		ContentLanguage:    x.get("Content-Language"),
 		ContentDisposition: x.get("Content-Disposition"),
 		CacheControl:       x.get("Cache-Control"),
@@ -68,7 +68,7 @@ func (x *exchange) readProperties() (p call.Properties, err error) {
 	if r := p.Redirect; r != "" && r[0] != '/' && !strings.HasPrefix(r, "http://") && !strings.HasPrefix(r, "https://") {
 		return p, fault.BadRequest("InvalidRedirectLocation", "x-amz-website-redirect-location must begin with /, http:// or https://.")
 	}
-	p.Metadata, err = readMetadata(x.Header)
+	p.Metadata, err = readMetadata(x.in.Header)
 	return p, err
 }
 
@@ -131,7 +131,7 @@ func (x *exchange) setDescription(d *call.Description) {
 	x.set("Content-Disposition", d.ContentDisposition)
 	x.set("X-Amz-Website-Redirect-Location", d.Redirect)
 	for name, value := range d.Metadata {
-		x.Response.Set(metadataPrefix+name, value)
+		x.out.Header.Set(metadataPrefix+name, value)
 	}
 	if len(d.Tags) > 0 {
 		x.set("X-Amz-Tagging-Count", strconv.Itoa(len(d.Tags)))

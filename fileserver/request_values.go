@@ -106,7 +106,7 @@ func (x *exchange) readExactDate(name string) (time.Time, error) {
 }
 
 // getList returns all values of a header as one list.
-func (x *exchange) getList(name string) string { return strings.Join(x.Header[name], ",") }
+func (x *exchange) getList(name string) string { return strings.Join(x.in.Header[name], ",") }
 
 // readConditions returns those of a download, or with the prefix X-Amz-Copy-Source- those of a source.
 func (x *exchange) readConditions(prefix string) condition.Read {

@@ -77,7 +77,7 @@ func TestTheFailureOfABodyIsTheResultOfARoundTrip(t *testing.T) {
 func TestClosingASlowResponseWaitsForItsOperation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		x, disk := NewHandler(busyBackend{}, Config{}).newExchange(httptest.NewRequest("PUT", "/bucket/key", nil)), make(chan struct{})
-		if err := x.serveSlowly(func(*call.Request) (*document, error) {
+		if err := x.serveSlowly(func(*call.Request, http.Header) (*document, error) {
 			<-disk
 			return newDocument("Result"), nil
 		}); err != nil {

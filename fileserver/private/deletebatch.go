@@ -16,10 +16,10 @@ const maxConcurrentDeletions = 32
 // durable yet.
 func (b *Backend) DeleteObjects(r *call.Request, all []*call.Deletion) error {
 	if len(all) == 1 {
-		all[0].Err = b.deleteObject(all[0], r.BypassesGovernance())
+		all[0].Err = b.deleteObject(all[0], r.BypassesGovernance)
 	} else {
 		b.markAll(b.dirs.bucket(r.Bucket), all)
-		b.deleteAll(all, r.BypassesGovernance())
+		b.deleteAll(all, r.BypassesGovernance)
 	}
 	changed := unsynced{}
 	for _, d := range all {

@@ -115,7 +115,7 @@ func (b *Backend) WriteRetention(r *call.Request, wanted call.Retention) error {
 		return err
 	}
 	return b.changeVersion(r.Name, func(version *file) error {
-		if err := s.checkLock(version, lockChange{&wanted, r.BypassesGovernance()}, b.now()); err != nil {
+		if err := s.checkLock(version, lockChange{&wanted, r.BypassesGovernance}, b.now()); err != nil {
 			return err
 		}
 		return b.storeAttributes(version.stored, changed)

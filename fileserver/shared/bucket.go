@@ -14,7 +14,6 @@ import (
 
 	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/fault"
-	"github.com/doorward/doorward/internal/fileprotocol"
 	"github.com/doorward/doorward/internal/printable"
 )
 
@@ -55,7 +54,7 @@ func (s *server) ListBuckets(in *call.Request) ([]string, error) {
 	}
 	names, err := s.listBucketNames()
 	if err == errUnavailable && len(s.mapped) > 0 {
-		in.Response.Set(fileprotocol.IncompleteHeader, "true")
+		in.Remarks.IsIncomplete = true
 		err = nil
 	}
 	return names, err

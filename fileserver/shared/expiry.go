@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/fileserver"
+	"github.com/doorward/doorward/fileserver/internal/call"
 )
 
 // ExpireUploads implements [fileserver.Backend]. It finds uploads in the state directories, and reads no folder with objects.
@@ -26,7 +27,7 @@ func (s *server) ExpireUploads(ctx context.Context, cutoff time.Time) {
 		})
 		for _, bucket := range buckets {
 			if bucket.IsDir() && s.stateOf(bucket.Name()) == v {
-				r := &request{server: s, in: newInternalRequest(), bucket: bucket.Name(), state: v.current.Load()}
+				r := &request{server: s, in: new(call.Request), bucket: bucket.Name(), state: v.current.Load()}
 				r.awaitExpiry(ctx, cutoff)
 			}
 		}

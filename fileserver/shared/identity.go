@@ -82,7 +82,7 @@ func (s *server) allowsGID(gid int) bool {
 	return listed && gid != 0 && uint32(gid) != unchanged && gid != s.own.gid && gid != s.anonymous.gid
 }
 
-// identify returns the identity for the value of [fileprotocol.OwnerHeader].
+// identify returns the identity for the value of [call.Request.Owner].
 func (s *server) identify(owner string) (id identity, err error) {
 	if owner == "" {
 		return s.anonymous, nil

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/doorward/doorward/fileserver/internal/call"
 	"github.com/doorward/doorward/fileserver/internal/fault"
 )
 
@@ -115,7 +116,7 @@ func (r *request) openAsOwner(id, dir string) (*upload, error) {
 	if recorded == nil || err != nil {
 		return nil, err
 	}
-	owner := &request{server: r.server, in: newInternalRequest(), bucket: r.bucket, state: r.state, caller: r.anonymous}
+	owner := &request{server: r.server, in: new(call.Request), bucket: r.bucket, state: r.state, caller: r.anonymous}
 	u := &upload{request: owner, id: id}
 	if err := u.read(dir); errors.Is(err, fs.ErrNotExist) { // the removal of the state was interrupted
 		return nil, nil

@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/fileserver/internal/listing"
-	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
 // page is the part of a listing that one request reads.
@@ -24,7 +23,7 @@ type page struct {
 // read fills the page. The caller must be able to read the folder that the prefix names. Deeper folders that the caller
 // cannot read are omitted, and the response is marked as incomplete.
 func (p *page) read() error {
-	p.in.Response.Set(fileprotocol.SharedHeader, "true")
+	p.in.Remarks.IsShared = true
 	start := p.Start()
 	if start != "" && !isValidKey(start) {
 		return nil
@@ -71,7 +70,7 @@ func (p *page) skip(err error) error {
 	return nil
 }
 
-func (p *page) markIncomplete() { p.in.Response.Set(fileprotocol.IncompleteHeader, "true") }
+func (p *page) markIncomplete() { p.in.Remarks.IsIncomplete = true }
 
 // addFolder adds a folder, whose key ends with a slash, and everything below it.
 func (p *page) addFolder(parent folder, name, key string) error {

@@ -2,7 +2,6 @@
 package call
 
 import (
-	"net/http"
 	"net/netip"
 	"os"
 	"strings"
@@ -25,13 +24,31 @@ type Request struct {
 	Name
 	Operation s3.Operation
 	Upload    string // the ID of a multipart upload
-	// Header has the headers of the request, and Response those of the response.
-	Header, Response http.Header
+
+	// Owner is the caller's UID:GID in the shared mode. It is empty for a caller without these IDs.
+	Owner   string
+	Purpose Purpose
+	// BypassesGovernance is trusted, because the gateway requires s3:BypassGovernanceRetention for it.
+	BypassesGovernance bool
+
+	Remarks Remarks // set by the backend
 }
 
-// BypassesGovernance trusts the header, for which the gateway requires s3:BypassGovernanceRetention.
-func (r *Request) BypassesGovernance() bool {
-	return strings.EqualFold(r.Header.Get("X-Amz-Bypass-Governance-Retention"), "true")
+// Purpose is why the gateway lists a shared file system.
+type Purpose int
+
+// The purposes. The gateway's own listings include private folders.
+const (
+	ForClient Purpose = iota
+	ForMeasurement
+	ForComparison
+)
+
+// Remarks are what the response to a request reports about a shared file system.
+type Remarks struct {
+	IsShared     bool // the response lists objects
+	IsIncomplete bool // the listing omits files, or the list of buckets may be outdated
+	DeniedUID    *int // to which the file system has denied the request
 }
 
 // IsBucketName reports whether a name follows S3's rules for buckets.
