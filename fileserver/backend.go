@@ -18,8 +18,8 @@ type Backend interface {
 	Buckets
 	Objects
 	Uploads
-	// Versioning returns nil if the backend has no versions, no Object Lock and no lifecycle rules.
-	Versioning() Versioning
+	// VersionsAndRules returns nil if the backend has no versions, no Object Lock and no lifecycle rules.
+	VersionsAndRules() VersionsAndRules
 
 	// ExpireUploads removes the multipart uploads that have received no part since cutoff, and logs each. With the
 	// zero time, it only finishes removals that were interrupted.
@@ -78,8 +78,8 @@ type Uploads interface {
 	AbortUpload(r *call.Request, initiated time.Time) error
 }
 
-// Versioning has the versions, the Object Lock and the lifecycle rules of a [Backend].
-type Versioning interface {
+// VersionsAndRules has the versions, the Object Lock and the lifecycle rules of a [Backend].
+type VersionsAndRules interface {
 	ReadProtection(bucket string) (call.Protection, error)
 	SetVersioning(bucket string, isEnabled bool) error
 	// EnableLock also replaces the default retention. rule can be nil.

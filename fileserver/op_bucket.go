@@ -19,7 +19,7 @@ const (
 // listBuckets responds to the gateway's poll with findings and no buckets, because reading those could hang.
 func (x *exchange) listBuckets() error {
 	x.set(fileprotocol.LengthHeader, "true")
-	if x.files.Versioning() != nil {
+	if x.files.VersionsAndRules() != nil {
 		x.set(fileprotocol.OfferedHeader, "true")
 	}
 	limit, err := parseCount("max-buckets", x.query.Get("max-buckets"), maxBuckets)
@@ -85,7 +85,7 @@ func (x *exchange) createBucket() error {
 		return fault.BadRequest("InvalidBucketAclWithObjectOwnership", noACLs)
 	}
 	bucket := call.Bucket{HasLock: strings.EqualFold(x.get("X-Amz-Bucket-Object-Lock-Enabled"), "true")}
-	if bucket.HasLock && x.files.Versioning() == nil {
+	if bucket.HasLock && x.files.VersionsAndRules() == nil {
 		return fault.ErrNoVersioning
 	}
 	bucket.Settings = map[call.Setting][]byte{call.Ownership: []byte(cmp.Or(ownership, call.OwnerEnforced))}

@@ -24,10 +24,10 @@ var (
 )
 
 func (x *exchange) getLifecycle() error {
-	if x.files.Versioning() == nil {
+	if x.files.VersionsAndRules() == nil {
 		return errNoLifecycle
 	}
-	stored, err := x.files.Versioning().ReadLifecycle(x.Bucket)
+	stored, err := x.files.VersionsAndRules().ReadLifecycle(x.Bucket)
 	if err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func (x *exchange) getLifecycle() error {
 }
 
 func (x *exchange) putLifecycle() error {
-	if x.files.Versioning() == nil {
+	if x.files.VersionsAndRules() == nil {
 		return errNoLifecycle
 	}
 	if x.get(fileprotocol.AuthorizedHeader) != "true" {
@@ -63,7 +63,7 @@ func (x *exchange) putLifecycle() error {
 		return err
 	}
 	wanted := call.Lifecycle{Document: document, TransitionMinimum: cmp.Or(minimum, defaultTransition)}
-	if err := x.files.Versioning().WriteLifecycle(x.Bucket, wanted); err != nil {
+	if err := x.files.VersionsAndRules().WriteLifecycle(x.Bucket, wanted); err != nil {
 		return err
 	}
 	x.set(transitionHeader, wanted.TransitionMinimum)
@@ -71,10 +71,10 @@ func (x *exchange) putLifecycle() error {
 }
 
 func (x *exchange) deleteLifecycle() error {
-	if x.files.Versioning() == nil {
+	if x.files.VersionsAndRules() == nil {
 		return errNoLifecycle
 	}
-	return x.noContent(x.files.Versioning().WriteLifecycle(x.Bucket, call.Lifecycle{}))
+	return x.noContent(x.files.VersionsAndRules().WriteLifecycle(x.Bucket, call.Lifecycle{}))
 }
 
 // setExpiration omits a date that the header's format cannot have.

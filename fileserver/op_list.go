@@ -164,7 +164,7 @@ func (x *exchange) listVersions() error {
 
 // walkVersions lists each object as its null version in a mode without versions.
 func (x *exchange) walkVersions(p *listing.Page) error {
-	if v := x.files.Versioning(); v != nil {
+	if v := x.files.VersionsAndRules(); v != nil {
 		return v.ListVersions(&x.Request, p, x.query.Get("version-id-marker"))
 	}
 	err := x.walkObjects(p)

@@ -17,15 +17,15 @@ const (
 
 // readProtection returns the zero value in a mode without versions.
 func (x *exchange) readProtection() (call.Protection, error) {
-	if v := x.files.Versioning(); v != nil {
+	if v := x.files.VersionsAndRules(); v != nil {
 		return v.ReadProtection(x.Bucket)
 	}
 	return call.Protection{}, nil
 }
 
 // decodeChange reads the document of an operation that needs a mode with versions.
-func (x *exchange) decodeChange(value any) (Versioning, error) {
-	v := x.files.Versioning()
+func (x *exchange) decodeChange(value any) (VersionsAndRules, error) {
+	v := x.files.VersionsAndRules()
 	if v == nil {
 		return nil, fault.ErrNoVersioning
 	}
@@ -130,7 +130,7 @@ var errMode = fault.MalformedXML("Mode must be GOVERNANCE or COMPLIANCE.")
 func isMode(mode string) bool { return mode == call.Governance || mode == call.Compliance }
 
 func (x *exchange) getRetention() error {
-	v := x.files.Versioning()
+	v := x.files.VersionsAndRules()
 	if v == nil {
 		return fault.ErrLockDisabled
 	}
@@ -145,7 +145,7 @@ func (x *exchange) getRetention() error {
 }
 
 func (x *exchange) putRetention() error {
-	v := x.files.Versioning()
+	v := x.files.VersionsAndRules()
 	if v == nil {
 		return fault.ErrLockDisabled
 	}
@@ -163,7 +163,7 @@ func (x *exchange) putRetention() error {
 }
 
 func (x *exchange) getHold() error {
-	v := x.files.Versioning()
+	v := x.files.VersionsAndRules()
 	if v == nil {
 		return fault.ErrLockDisabled
 	}

@@ -45,7 +45,7 @@ func (x *exchange) readDescription() (d call.Description, err error) {
 	}
 	hold, err := x.readChoice(holdHeader, string(call.HoldOn), string(call.HoldOff))
 	d.Hold = call.Hold(hold)
-	if err == nil && (hold != "" || d.Retention.Mode != "") && x.files.Versioning() == nil {
+	if err == nil && (hold != "" || d.Retention.Mode != "") && x.files.VersionsAndRules() == nil {
 		return d, fault.ErrNoVersioning
 	}
 	return d, err

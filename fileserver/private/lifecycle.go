@@ -14,7 +14,7 @@ const (
 	lifecycleAttribute = "doorward-lifecycle" // holds [call.Lifecycle.TransitionMinimum]
 )
 
-// ReadLifecycle implements [fileserver.Versioning].
+// ReadLifecycle implements [fileserver.VersionsAndRules].
 func (b *Backend) ReadLifecycle(bucket string) (call.Lifecycle, error) {
 	minimum, err := b.ReadSetting(bucket, lifecycleAttribute)
 	if minimum == nil {
@@ -28,7 +28,7 @@ func (b *Backend) ReadLifecycle(bucket string) (call.Lifecycle, error) {
 	return call.Lifecycle{Document: document, TransitionMinimum: string(minimum)}, ignoreMissing(err)
 }
 
-// WriteLifecycle implements [fileserver.Versioning].
+// WriteLifecycle implements [fileserver.VersionsAndRules].
 func (b *Backend) WriteLifecycle(name string, wanted call.Lifecycle) error {
 	return b.changeBucket(name, func(bucket location, _ settings) error {
 		defer b.cacheRulesLocked(name)

@@ -14,7 +14,7 @@ var noncurrentAttributes = []string{etagAttribute, stampAttribute, checksumsAttr
 // versionPage collects the versions and delete markers of a page.
 type versionPage struct{ walker }
 
-// ListVersions implements [fileserver.Versioning].
+// ListVersions implements [fileserver.VersionsAndRules].
 func (b *Backend) ListVersions(r *call.Request, page *listing.Page, afterVersion string) error {
 	if err := b.checkReadableHistory(b.dirs.bucket(r.Bucket)); err != nil {
 		return err

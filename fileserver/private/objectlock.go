@@ -89,7 +89,7 @@ func (b *Backend) readLock(name call.Name, attribute string) (attributes, error)
 	return all, err
 }
 
-// ReadRetention implements [fileserver.Versioning].
+// ReadRetention implements [fileserver.VersionsAndRules].
 func (b *Backend) ReadRetention(r *call.Request) (own call.Retention, _ error) {
 	all, err := b.readLock(r.Name, retentionAttribute)
 	if err == nil {
@@ -104,7 +104,7 @@ func (b *Backend) ReadHold(r *call.Request) (call.Hold, error) {
 	return cmp.Or(holdStatuses[string(all[holdAttribute])], call.HoldOn), err
 }
 
-// WriteRetention implements [fileserver.Versioning].
+// WriteRetention implements [fileserver.VersionsAndRules].
 func (b *Backend) WriteRetention(r *call.Request, wanted call.Retention) error {
 	s, err := b.loadLockSettings(r.Bucket)
 	if err != nil {
@@ -122,7 +122,7 @@ func (b *Backend) WriteRetention(r *call.Request, wanted call.Retention) error {
 	})
 }
 
-// WriteHold implements [fileserver.Versioning].
+// WriteHold implements [fileserver.VersionsAndRules].
 func (b *Backend) WriteHold(r *call.Request, hold call.Hold) error {
 	if _, err := b.loadLockSettings(r.Bucket); err != nil {
 		return err

@@ -69,8 +69,8 @@ func Open(config Config) (_ fileserver.Backend, err error) {
 	return s, nil
 }
 
-// Versioning returns nil, because a shell would bypass versions and locks.
-func (s *server) Versioning() fileserver.Versioning { return nil }
+// VersionsAndRules returns nil, because a shell would bypass versions and locks.
+func (s *server) VersionsAndRules() fileserver.VersionsAndRules { return nil }
 
 // Shutdown does nothing, because several servers can share the directory.
 func (s *server) Shutdown() {}
