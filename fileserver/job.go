@@ -16,18 +16,33 @@ type Job struct {
 	Rest int
 	// Wake, if set, shortens the interval.
 	Wake <-chan struct{}
+	// NeedsRetry, if set, is called at each retryInterval, and ends the interval with true.
+	NeedsRetry func() bool
 }
+
+const retryInterval = time.Minute
 
 // repeat runs the job until ctx is done.
 func (j Job) repeat(ctx context.Context) {
 	pprof.SetGoroutineLabels(pprof.WithLabels(ctx, pprof.Labels("job", j.Name)))
-	for await(ctx, j.Delay, j.Wake) {
+	for j.awaitTurn(ctx) {
 		began := time.Now()
 		j.Run(ctx)
 		rest := time.Duration(j.Rest) * time.Since(began)
 		await(ctx, rest, nil)
 		j.Delay = j.Interval - rest
 	}
+}
+
+// awaitTurn returns false if ctx is done.
+func (j *Job) awaitTurn(ctx context.Context) bool {
+	due := time.Now().Add(j.Delay)
+	for j.NeedsRetry != nil && time.Until(due) > retryInterval {
+		if !await(ctx, retryInterval, nil) || j.NeedsRetry() {
+			return ctx.Err() == nil
+		}
+	}
+	return await(ctx, time.Until(due), j.Wake)
 }
 
 // await returns false if ctx is done.

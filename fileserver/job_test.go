@@ -22,3 +22,15 @@ func TestAnEarlyRunWaitsForTheRestOfTheLastOne(t *testing.T) {
 		}
 	})
 }
+
+func TestAJobIsRetriedOnlyWhileItNeedsThat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start, runs := time.Now(), make(chan time.Time)
+		go Job{Interval: time.Hour, Run: func(context.Context) { runs <- time.Now() }, NeedsRetry: func() bool { return time.Since(start) <= retryInterval }}.repeat(t.Context())
+		for _, want := range []time.Duration{0, retryInterval, retryInterval + time.Hour} {
+			if got := (<-runs).Sub(start); got != want {
+				t.Errorf("a run began after %v, want %v", got, want)
+			}
+		}
+	})
+}

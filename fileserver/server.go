@@ -54,19 +54,17 @@ func ChooseSyncer(isOff bool, log io.Writer) durable.Syncer {
 	return durable.Off
 }
 
-// Maintain expires uploads, versions and objects in the background. stop ends that, and then shuts down the backend, so that the next
+// Maintain runs each [Job] of a server in the background. stop ends them, and then shuts down the backend, so that the next
 // server can open the directory.
 func Maintain(files Backend, uploadExpiry time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
-	var expiry sync.WaitGroup
-	expiry.Go(func() { expireUploads(ctx, files, uploadExpiry) })
-	expiry.Go(func() { sweepHourly(ctx, files) })
-	for _, job := range files.Jobs() {
-		expiry.Go(func() { job.repeat(ctx) })
+	var jobs sync.WaitGroup
+	for _, job := range append(files.Jobs(), newUploadJob(files, uploadExpiry), newSweepJob(files)) {
+		jobs.Go(func() { job.repeat(ctx) })
 	}
 	return func() {
 		cancel()
-		expiry.Wait()
+		jobs.Wait()
 		files.Shutdown()
 	}
 }
