@@ -3,8 +3,8 @@ package fileserver
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
+	"log/slog"
 	"math/rand/v2"
 	"net/http"
 	"net/url"
@@ -38,7 +38,7 @@ type Handler struct {
 // no address and no secret. The caller also calls [Maintain].
 func NewHandler(files Backend, config Config) *Handler {
 	config.KeepAlive = cmp.Or(config.KeepAlive, 10*time.Second)
-	config.Log = cmp.Or(config.Log, io.Discard)
+	config.Log = cmp.Or(config.Log, slog.New(slog.DiscardHandler))
 	return &Handler{files: files, config: config}
 }
 
@@ -175,7 +175,7 @@ func (x *exchange) describeError(err error) *sigv4.Error {
 	if invalid, ok := errors.AsType[*iam.Error](err); ok {
 		return &sigv4.Error{Code: invalid.Code, Status: s3.Status(invalid.Code), Message: invalid.Message}
 	}
-	fmt.Fprintf(x.config.Log, "doorward-s3: %s %s has failed: %q\n", x.Operation.Name(), x.id, err)
+	x.config.Log.Error("a request has failed", "operation", x.Operation.Name(), "request", x.id, "reason", err)
 	return &sigv4.Error{Code: sigv4.InternalError, Status: http.StatusInternalServerError, Message: "The S3 server has failed, and has logged the cause. Please try again."}
 }
 

@@ -8,8 +8,7 @@ package fileserver
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io"
+	"log/slog"
 	"net/http"
 	"os"
 	"runtime"
@@ -30,7 +29,7 @@ type Config struct {
 	// KeepAlive is the longest silence during a copy or the completion of an upload. Zero means 10 seconds.
 	KeepAlive time.Duration
 	// Log, if set, receives the errors whose cause a client does not get.
-	Log io.Writer
+	Log *slog.Logger
 	// OnListen, if set, is called once the address is bound. An error stops the server.
 	OnListen func() error
 }
@@ -46,11 +45,11 @@ const (
 )
 
 // ChooseSyncer returns the syncer for the option --no-sync, and logs a warning if it is set.
-func ChooseSyncer(isOff bool, log io.Writer) durable.Syncer {
+func ChooseSyncer(isOff bool, log *slog.Logger) durable.Syncer {
 	if !isOff {
 		return nil
 	}
-	fmt.Fprintln(log, "doorward-s3: syncing is off (--no-sync): a power failure can lose or empty acknowledged objects, so use this server only for scratch data")
+	log.Warn("syncing is off (--no-sync): a power failure can lose or empty acknowledged objects, so use this server only for scratch data")
 	return durable.Off
 }
 

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"log/slog"
 
 	"github.com/doorward/doorward/internal/debugsocket"
@@ -11,9 +10,9 @@ import (
 )
 
 // startDebugSocket serves the socket for `doorward debug` until stop is called.
-func startDebugSocket(o *options, log io.Writer) (stop func()) {
+func startDebugSocket(o *options, log *slog.Logger) (stop func()) {
 	process := debugsocket.Process{Role: debugsocket.FileServer, Version: version.String(), Settings: o.disclose()}
-	_, stop = debugsocket.Start(context.Background(), process, slog.New(slog.NewTextHandler(log, nil)))
+	_, stop = debugsocket.Start(context.Background(), process, log)
 	return stop
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -39,7 +40,7 @@ func (h *host) must(err error) {
 func (h *host) serve(requests ...func(fileserver.Backend)) error {
 	o, err := parseOptions(strings.Fields(h.args), &h.log)
 	h.must(err)
-	files, err := openBackend(o, &h.log)
+	files, err := openBackend(o, slog.New(slog.NewTextHandler(&h.log, nil)))
 	if err != nil {
 		return err
 	}
@@ -143,7 +144,7 @@ func TestAnUnwritableMarkerIsLogged(t *testing.T) {
 	h.must(h.serve(h.create("dumps")))
 	h.log.Reset()
 	h.must(h.serve())
-	if !strings.Contains(h.log.String(), "cannot update "+h.dir+"/missing/has-buckets") {
+	if !strings.Contains(h.log.String(), "detects a missing disk\" file="+h.dir+"/missing/has-buckets") {
 		t.Errorf("the log is %q", &h.log)
 	}
 }

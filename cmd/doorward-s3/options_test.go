@@ -2,6 +2,7 @@ package main
 
 import (
 	"io"
+	"log/slog"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -67,7 +68,7 @@ func TestTheStartReportsThatSyncingIsOff(t *testing.T) {
 		var log strings.Builder
 		o := &options{noSync: noSync}
 		o.private.Objects, o.private.Metadata = t.TempDir(), t.TempDir()
-		files, err := openBackend(o, &log)
+		files, err := openBackend(o, slog.New(slog.NewTextHandler(&log, nil)))
 		if err != nil {
 			t.Fatal(err)
 		}

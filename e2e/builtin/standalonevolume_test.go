@@ -38,7 +38,7 @@ func TestStandaloneAdvisesNoSettingThatItLacks(t *testing.T) {
 			t.Errorf("%s: %s", target, got)
 		}
 	}
-	s.expect("versions expire 30 days", s.readLog())
+	s.expect("days=30", s.readLog())
 	s.expect("a number of days", s.failToStart("DOORWARD_EXPIRE_VERSIONS=30"))
 }
 

@@ -104,10 +104,10 @@ func serve(config childConfig) error {
 func open(config childConfig, disk durable.Syncer) (fileserver.Backend, error) {
 	if config.IsShared {
 		syscall.Umask(0o027)
-		return shared.Open(shared.Config{Dir: config.Dir, MinUID: 1000, Disk: disk, Log: os.Stderr})
+		return shared.Open(shared.Config{Dir: config.Dir, MinUID: 1000, Disk: disk, Log: servertest.NewLogger(os.Stderr)})
 	}
 	syscall.Umask(0o077)
-	return private.Open(private.Config{Objects: filepath.Join(config.Dir, "s3"), Metadata: filepath.Join(config.Dir, "backend"), Disk: disk, Log: os.Stderr})
+	return private.Open(private.Config{Objects: filepath.Join(config.Dir, "s3"), Metadata: filepath.Join(config.Dir, "backend"), Disk: disk, Log: servertest.NewLogger(os.Stderr)})
 }
 
 func isCalledFrom(site string) bool {

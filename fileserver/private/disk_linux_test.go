@@ -39,7 +39,7 @@ func startOnDisk(t *testing.T) *diskSite {
 }
 
 func (s *diskSite) start(t *testing.T) {
-	files, err := Open(Config{Objects: s.dirs.objects, Metadata: s.dirs.metadata, Log: t.Output(), Reserve: testReserve})
+	files, err := Open(Config{Objects: s.dirs.objects, Metadata: s.dirs.metadata, Log: servertest.NewLogger(t.Output()), Reserve: testReserve})
 	must(t, err)
 	t.Chdir(s.dirs.objects)
 	s.server = serve(t, files)

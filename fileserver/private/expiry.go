@@ -35,7 +35,7 @@ func (b *Backend) recordRemoval(name string, err error) {
 		err = fmt.Errorf("cannot remove the unfinished upload %q: %w", name, err)
 	}
 	if b.failedRemovals.Record(name, err) {
-		fmt.Fprintf(b.log, "doorward-s3: %v; the server will try again\n", err)
+		b.log.Warn("a removal has failed; the server will try again", "reason", err)
 	}
 }
 
@@ -69,7 +69,6 @@ func (b *Backend) removeExpiredUpload(dir location, info fs.FileInfo) error {
 	if err := b.removeUploadLocked(dir); err != nil {
 		return err
 	}
-	fmt.Fprintf(b.log, "doorward-s3: upload %s of %q has expired: it has received no part since %s\n",
-		filepath.Base(dir.key), dir.bucketName()+"/"+string(key), info.ModTime().UTC().Format(time.RFC3339))
+	b.log.Info("an upload has expired", "upload", filepath.Base(dir.key), "object", dir.bucketName()+"/"+string(key), "last_part", info.ModTime().UTC())
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/servertest"
 )
 
 // sendDirectly returns the status and the body of a response of the handler.
@@ -46,10 +47,10 @@ func FuzzRequests(f *testing.F) {
 			return
 		}
 		dir, log := t.TempDir(), new(strings.Builder)
-		files, err := Open(Config{Objects: dir + "/s3", Metadata: dir + "/backend", Disk: durable.Off, Log: io.Discard})
+		files, err := Open(Config{Objects: dir + "/s3", Metadata: dir + "/backend", Disk: durable.Off, Log: servertest.NewLogger(io.Discard)})
 		must(t, err)
 		defer files.Shutdown()
-		h := fileserver.NewHandler(files, fileserver.Config{Log: log})
+		h := fileserver.NewHandler(files, fileserver.Config{Log: servertest.NewLogger(log)})
 		sendDirectly(t, h, httptest.NewRequest(http.MethodPut, "/bucket", nil))
 		sendDirectly(t, h, httptest.NewRequest(http.MethodPut, "/bucket/a", strings.NewReader("content")))
 		status, _ := sendDirectly(t, h, r)
@@ -87,7 +88,7 @@ func TestTheBucketsOfADetachedDiskAreNotMissing(t *testing.T) {
 	dirs := newLayout(t, withXattrs)
 	files, log := openIn(t, dirs, durable.Off, t.Output()), new(strings.Builder)
 	defer files.Shutdown()
-	h := fileserver.NewHandler(files, fileserver.Config{Log: log})
+	h := fileserver.NewHandler(files, fileserver.Config{Log: servertest.NewLogger(log)})
 	sendDirectly(t, h, httptest.NewRequest(http.MethodPut, "/bucket", nil))
 	must(t, os.Rename(dirs.objects, dirs.objects+".detached"))
 	must(t, os.Mkdir(dirs.objects, 0o700))

@@ -18,6 +18,7 @@ import (
 	"github.com/doorward/doorward/fileserver/internal/condition"
 	"github.com/doorward/doorward/fileserver/internal/listing"
 	"github.com/doorward/doorward/fileserver/internal/payload"
+	"github.com/doorward/doorward/fileserver/internal/servertest"
 	"github.com/doorward/doorward/internal/fileprotocol"
 )
 
@@ -138,7 +139,7 @@ func TestAStartWithoutTheFolderOfVersionsCreatesNothing(t *testing.T) {
 			must(t, os.RemoveAll(filepath.Join(dirs.metadata, row.missing)))
 			for _, folder := range row.creates {
 				before, folder := listChangeTimes(t, dirs), filepath.Join(dirs.metadata, folder)
-				_, err := Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Disk: durable.Off, Log: io.Discard})
+				_, err := Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Disk: durable.Off, Log: servertest.NewLogger(io.Discard)})
 				wantLog(t, fmt.Sprint(err), folder+" is missing: mount its disk")
 				if !errors.Is(err, ErrMissingVersions) || !slices.Equal(before, listChangeTimes(t, dirs)) {
 					t.Fatalf("the start has changed the directory, or returned %v", err)

@@ -45,7 +45,7 @@ func (b *Backend) finishIntents(dir location) {
 			continue
 		}
 		if err := b.finishIntent(intent); err != nil {
-			fmt.Fprintf(b.log, "doorward-s3: cannot finish the interrupted upload of a folder object in %q: %v\n", dir.bucketName(), err)
+			b.log.Warn("cannot finish the interrupted upload of a folder object", "bucket", dir.bucketName(), "reason", err)
 		}
 	}
 }

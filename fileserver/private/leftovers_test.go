@@ -78,7 +78,7 @@ func TestASecondServerWaitsForTheFirst(t *testing.T) {
 	var second *Backend
 	go func() {
 		var err error
-		second, err = Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Log: log})
+		second, err = Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Log: servertest.NewLogger(log)})
 		opened <- err
 	}()
 	wait.Until(t, "the second server reports that it waits", func() bool { return strings.Contains(log.String(), "waiting for another process") })

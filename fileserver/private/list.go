@@ -2,7 +2,6 @@ package private
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -109,8 +108,8 @@ func (w *walker) visitObject(key string, add func(*file) error) error {
 	defer w.swaps.share(object)()
 	current, err := w.loadFile(object, listedAttributes...)
 	if errors.Is(err, fs.ErrPermission) { // if the listing omitted the object, a sync would delete its other copy
-		fmt.Fprintf(w.log, "doorward-s3: a listing fails, because the server cannot read %s. Give the file and its folder to the server's account with chown and chmod\n",
-			quotePath(object.path()))
+		w.log.Error("a listing fails, because the server cannot read a file. Give the file and its folder to the server's account with chown and chmod",
+			"file", quoteForLog(object.path()))
 	}
 	if current == nil || !current.isObject() && !w.hasMarkers {
 		return err

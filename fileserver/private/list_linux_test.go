@@ -70,7 +70,7 @@ func TestUnreadableFoldersStopNoStartAndHideNoBucket(t *testing.T) {
 			defer os.Chmod(name, 0o700)
 		}
 		must(t, withoutCapabilities(func() error {
-			files, err := Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Disk: durable.Off, Log: t.Output()})
+			files, err := Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Disk: durable.Off, Log: servertest.NewLogger(t.Output())})
 			if err != nil {
 				return err
 			}

@@ -3,8 +3,8 @@ package private
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
+	"log/slog"
 	"os"
 	"slices"
 	"strings"
@@ -23,7 +23,7 @@ var ErrMissingDisk = errors.New("had buckets, but has none now")
 // distinguishes a disk that is not mounted from a new one. Clients would otherwise create their buckets again below the mount point.
 type marker struct {
 	file, objects, mount string // file is empty if there is no marker
-	log                  io.Writer
+	log                  *slog.Logger
 	mu                   sync.Mutex // orders the updates
 }
 
@@ -81,6 +81,6 @@ func (m *marker) update() {
 		err = os.Remove(m.file)
 	}
 	if err != nil {
-		fmt.Fprintf(m.log, "doorward-s3: cannot update %s, by which the next start detects a missing disk: %v\n", m.file, err)
+		m.log.Warn("cannot update the file by which the next start detects a missing disk", "file", m.file, "reason", err)
 	}
 }

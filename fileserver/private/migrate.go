@@ -3,8 +3,8 @@ package private
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -95,7 +95,7 @@ func contentTime(dir string, data fs.FileInfo) (time.Time, error) {
 }
 
 // retireLegacyAttributes renames the legacy directory, which ends the migration.
-func retireLegacyAttributes(dirs layout, log io.Writer) error {
+func retireLegacyAttributes(dirs layout, log *slog.Logger) error {
 	if taken, err := isTaken(dirs.legacyAttributes()); !taken {
 		return err
 	}
@@ -107,6 +107,6 @@ func retireLegacyAttributes(dirs layout, log io.Writer) error {
 	}
 	// Not observable, for the same reason. A second migration would revert later changes.
 	syscall.Sync()
-	fmt.Fprintf(log, "doorward-s3: migrated the object metadata of an earlier release; %s is no longer used and can be removed\n", backup)
+	log.Info("migrated the object metadata of an earlier release; its folder is no longer used and can be removed", "folder", backup)
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/fileserver/internal/call"
+	"github.com/doorward/doorward/fileserver/internal/servertest"
 )
 
 // legacyArchive is a data directory that release 1bbb8c3f wrote with testdata/write-1bbb8c3f.sh.
@@ -145,7 +146,7 @@ func TestFallbackIsChosenAndReported(t *testing.T) {
 	must(t, os.MkdirAll(dirs.versions(), 0o700))
 	must(t, syscall.Mkfifo(dirs.objects, 0o600)) // Linux allows no user attributes on a FIFO
 	var log strings.Builder
-	store, err := openAttributes(dirs, nil, &log)
+	store, err := openAttributes(dirs, nil, servertest.NewLogger(&log))
 	must(t, err)
 	if _, ok := store.(*fileStore); !ok || !strings.Contains(log.String(), "cannot use extended attributes in "+dirs.objects) {
 		t.Errorf("opened %T and logged %q", store, &log)
@@ -158,11 +159,11 @@ func TestLostExtendedAttributesStopTheStart(t *testing.T) {
 	s.putAll("a", "a")
 	s.stop()
 	must(t, unix.Removexattr(dirs.versions(), xattrPrefix+markerAttribute))
-	if _, err := openAttributes(dirs, nil, io.Discard); err == nil || !strings.Contains(err.Error(), "cp -a") {
+	if _, err := openAttributes(dirs, nil, servertest.NewLogger(io.Discard)); err == nil || !strings.Contains(err.Error(), "cp -a") {
 		t.Fatalf("got %v, want an error that names the remedy", err)
 	}
 	must(t, os.RemoveAll(dirs.largeValues()))
-	_, err := openAttributes(dirs, nil, io.Discard)
+	_, err := openAttributes(dirs, nil, servertest.NewLogger(io.Discard))
 	must(t, err)
 }
 
@@ -173,7 +174,7 @@ func TestObjectsCopiedWithoutExtendedAttributesStopTheStart(t *testing.T) {
 	s.stop()
 	copied := layout{objects: t.TempDir(), metadata: dirs.metadata}
 	must(t, os.CopyFS(copied.objects, os.DirFS(dirs.objects)))
-	if _, err := openAttributes(copied, nil, io.Discard); err == nil || !strings.Contains(err.Error(), copied.objects+" has lost") {
+	if _, err := openAttributes(copied, nil, servertest.NewLogger(io.Discard)); err == nil || !strings.Contains(err.Error(), copied.objects+" has lost") {
 		t.Errorf("got %v, want an error that names the copy", err)
 	}
 }

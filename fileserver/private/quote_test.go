@@ -6,6 +6,8 @@ import (
 	"testing"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/doorward/doorward/fileserver/internal/servertest"
 )
 
 func TestAQuotedPathCanBePastedIntoAShell(t *testing.T) {
@@ -19,4 +21,10 @@ func TestAQuotedPathCanBePastedIntoAShell(t *testing.T) {
 			t.Errorf("%q is quoted as %q, which the shell reads as %q: %v", path, quoted, got, err)
 		}
 	}
+}
+
+func TestTheLogAddsNoQuotesToAPath(t *testing.T) {
+	log, quoted := new(servertest.Log), quoteForLog("/a b=\"$(c)\"\u00a0é\xff")
+	servertest.NewLogger(log).Info("test", "file", quoted)
+	wantLog(t, log.String(), "file="+quoted+"\n")
 }

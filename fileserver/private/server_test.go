@@ -84,7 +84,7 @@ type server struct {
 // openIn also changes to the directory of the objects, so that a test can name their files as a shell would.
 func openIn(t *testing.T, dirs layout, disk durable.Syncer, log io.Writer) *Backend {
 	t.Helper()
-	files, err := Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Disk: disk, Log: log})
+	files, err := Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Disk: disk, Log: servertest.NewLogger(log)})
 	must(t, err)
 	t.Chdir(dirs.objects)
 	return files

@@ -3,7 +3,7 @@ package private
 import (
 	"cmp"
 	"fmt"
-	"io"
+	"log/slog"
 	"slices"
 	"sync"
 )
@@ -44,17 +44,20 @@ func (r *sweepResult) recordFailure(key string, err error) {
 	r.firstFailure = cmp.Or(r.firstFailure, fmt.Sprintf("%q: %q", key, err))
 }
 
-func (r *sweepResult) report(log io.Writer, bucket string) {
-	logIf := func(count int64, format string, values ...any) {
-		if count > 0 {
-			fmt.Fprintf(log, "doorward-s3: expiry in the bucket %s: %s\n", bucket, fmt.Sprintf(format, values...))
-		}
+func (r *sweepResult) report(log *slog.Logger, bucket string) {
+	log = log.With("bucket", bucket)
+	if r.objects+r.uploads > 0 {
+		log.Info("expiry has deleted current objects or aborted uploads", "objects", r.objects, "bytes", r.objectBytes, "uploads", r.uploads)
 	}
-	logIf(r.objects+r.uploads, "deleted %d current objects (%d bytes) and aborted %d uploads", r.objects, r.objectBytes, r.uploads)
-	logIf(r.versions+r.markers+r.locked+r.undated, "removed %d versions (%d bytes) and %d delete markers; kept %d locked versions and %d of unknown age",
-		r.versions, r.bytes, r.markers, r.locked, r.undated)
-	logIf(r.postponed, "postponed %d expirations until the clock has run for an hour without a jump", r.postponed)
-	logIf(r.failures, "%d failures, the first at %s", r.failures, r.firstFailure)
+	if r.versions+r.markers+r.locked+r.undated > 0 {
+		log.Info("expiry has checked old versions", "removed", r.versions, "bytes", r.bytes, "markers", r.markers, "locked", r.locked, "undated", r.undated)
+	}
+	if r.postponed > 0 {
+		log.Info("expiry waits until the clock has run for an hour without a jump", "postponed", r.postponed)
+	}
+	if r.failures > 0 {
+		log.Error("expiry has failed", "failures", r.failures, "first", r.firstFailure)
+	}
 }
 
 // failedSweeps has the causes of [fileprotocol.ExpiryFailing]: the places at which the last two sweeps have failed.

@@ -37,7 +37,7 @@ func (b *Backend) Jobs() []fileserver.Job {
 func (b *Backend) removeReleasedValues(ctx context.Context) {
 	b.releases.count.Store(0)
 	if err := b.removeUnlessNamed(ctx); err != nil && ctx.Err() == nil {
-		fmt.Fprintf(b.log, "doorward-s3: the unused files in %s remain until the next attempt: %q\n", b.store.valueFolder(), err.Error())
+		b.log.Warn("unused large values remain until the next attempt", "folder", b.store.valueFolder(), "reason", err)
 	}
 }
 

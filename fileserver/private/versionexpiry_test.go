@@ -121,14 +121,14 @@ func TestTheServerExpiresOnlyTheNamedBuckets(t *testing.T) {
 	s.expire(0)
 	s.stop()
 	log := new(servertest.Log)
-	files, err := Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Disk: durable.Off, Log: log, VersionExpiry: VersionExpiry{day, []string{"bucket", "typo"}}})
+	files, err := Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Disk: durable.Off, Log: servertest.NewLogger(log), VersionExpiry: VersionExpiry{day, []string{"bucket", "typo"}}})
 	must(t, err)
 	s = serve(t, files)
 	files.Sweep(s.ctx)
-	if !strings.Contains(log.String(), "the bucket typo, which does not exist") {
+	if !strings.Contains(log.String(), `does not exist" bucket=typo`) {
 		t.Errorf("the log lacks the missing bucket:\n%s", log)
 	}
-	if want := "bucket bucket: removed 260 versions (780 bytes) and 260 delete markers"; !strings.Contains(log.String(), want) {
+	if want := "bucket=bucket removed=260 bytes=780 markers=260"; !strings.Contains(log.String(), want) {
 		t.Errorf("the log lacks %q:\n%s", want, log)
 	}
 	s.in("other").wantHistory("old", nil)

@@ -6,7 +6,7 @@
 package shared
 
 import (
-	"io"
+	"log/slog"
 
 	"github.com/doorward/doorward/fileserver/durable"
 )
@@ -28,5 +28,5 @@ type Config struct {
 	SnapshotFolders []string
 
 	Disk durable.Syncer
-	Log  io.Writer // receives notices for the operator
+	Log  *slog.Logger // receives notices for the operator
 }

@@ -86,7 +86,7 @@ func (s *server) readStateFolder(st *state, dir string) []fs.DirEntry {
 		err = fmt.Errorf("cannot check %q for expired uploads: %w", st.locate(dir), err)
 	}
 	if s.failedRemovals.Record(st.locate(dir), err) {
-		fmt.Fprintln(s.Log, "doorward-s3:", err)
+		s.Log.Warn("the expiry of uploads has failed", "reason", err)
 	}
 	return entries
 }
@@ -119,7 +119,7 @@ func (r *request) expireUpload(id string, cutoff time.Time) error {
 	if err := u.remove(); err != nil {
 		return err
 	}
-	fmt.Fprintf(r.Log, "doorward-s3: upload %s of %q has expired: it has received no part since %s\n", id, r.bucket+"/"+u.Key, info.ModTime().UTC().Format(time.RFC3339))
+	r.Log.Info("an upload has expired", "upload", id, "object", r.bucket+"/"+u.Key, "last_part", info.ModTime().UTC())
 	return nil
 }
 

@@ -67,13 +67,13 @@ func (s *server) Space() *fileserver.Space { return nil }
 func (s *server) logFindings() error {
 	found := s.Findings()
 	for _, cause := range found[fileprotocol.DirectoryUnavailable] {
-		fmt.Fprintln(s.Log, "doorward-s3:", cause)
+		s.Log.Error("a directory is unavailable", "reason", cause)
 	}
 	for _, cause := range found[fileprotocol.StateOnOtherMount] {
-		fmt.Fprintln(s.Log, "doorward-s3:", cause+": add state=DIRECTORY to its line in", s.Buckets)
+		s.Log.Warn("a bucket needs state=DIRECTORY in its line of the file", "file", s.Buckets, "reason", cause)
 	}
 	for _, cause := range found[fileprotocol.DirectoriesUnserved] {
-		fmt.Fprintln(s.Log, "doorward-s3:", cause, "in the file of the option --buckets")
+		s.Log.Warn("a directory is served only with a line in the file of the option --buckets", "reason", cause)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ package shared
 
 import (
 	"fmt"
+	"log/slog"
 	"os"
 	"runtime"
 	"slices"
@@ -46,7 +47,7 @@ func (s *server) during(id, previous identity, f func() error) error {
 	defer runtime.UnlockOSThread()
 	defer func() {
 		if err := s.assume(previous); err != nil { // the thread must not serve another request
-			fmt.Fprintln(os.Stderr, "doorward-s3:", err)
+			slog.Error("cannot return to the previous identity", "reason", err) // unbuffered, because the process ends
 			os.Exit(1)
 		}
 	}()

@@ -11,6 +11,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -51,7 +52,7 @@ func startMapped(t *testing.T, root, text string, open func(*testing.T, Config) 
 }
 
 func openMapping(t *testing.T, root, text string) error {
-	s := &server{Config: Config{Dir: root + "/projects", Buckets: writeMapping(t, root, text), Log: io.Discard}, own: identity{uid: os.Geteuid()}}
+	s := &server{Config: Config{Dir: root + "/projects", Buckets: writeMapping(t, root, text), Log: servertest.NewLogger(io.Discard)}, own: identity{uid: os.Geteuid()}}
 	return s.openFiles()
 }
 
@@ -183,7 +184,7 @@ func TestUsersCannotChangeTheServersFiles(t *testing.T) {
 		"overlaps the bucket one":     {Buckets: writeMapping(t, root+"/a", "one ROOT")},
 		"overlaps the bucket state":   {State: root + "/projects/state"},
 	} {
-		config.Dir, config.Log = root+"/projects", io.Discard
+		config.Dir, config.Log = root+"/projects", servertest.NewLogger(io.Discard)
 		s := &server{Config: config, own: identity{uid: os.Geteuid()}}
 		if err := s.openFiles(); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%v, want %q", err, want)
@@ -228,7 +229,9 @@ func TestEachUnservedDirectoryIsReportedWithALineThatMapsIt(t *testing.T) {
 	must(t, s.server.logFindings())
 	var lines string
 	for _, match := range regexp.MustCompile("`(.*)`").FindAllStringSubmatch(s.log.String(), -1) {
-		lines += match[1] + "\n"
+		line, err := strconv.Unquote(`"` + match[1] + `"`) // the log quotes the value
+		must(t, err)
+		lines += line + "\n"
 	}
 	s.stop()
 	s = startMapped(t, root, lines, openWithoutRoot)
@@ -245,7 +248,7 @@ func TestAReadOnlyTreeIsServed(t *testing.T) {
 	if err := openMapping(t, root, ""); !strings.Contains(fmt.Sprint(err), "--state") {
 		t.Errorf("without a state directory: %v", err)
 	}
-	files := openWithoutRoot(t, Config{Dir: root + "/projects", State: root + "/state", Log: io.Discard})
+	files := openWithoutRoot(t, Config{Dir: root + "/projects", State: root + "/state", Log: servertest.NewLogger(io.Discard)})
 	c, _ := servertest.Serve(t, files, servertest.NewConfig(servertest.NewSocket(t)))
 	c.Want("a", "x")
 	c.WantCode(c.Put("b", "y"), "AccessDenied")

@@ -68,7 +68,7 @@ func (n *network) open(t *testing.T, disk durable.Syncer, log io.Writer) (hosts 
 	must(t, os.Chmod(dir, 0o777))
 	own := identity{uid: serviceID, gid: serviceID}
 	for i, mount := range n.mounts {
-		config := Config{Dir: filepath.Join(mount, filepath.Base(dir)), MinUID: 1000, SnapshotFolders: snapshotFolders, Disk: disk, Log: log}
+		config := Config{Dir: filepath.Join(mount, filepath.Base(dir)), MinUID: 1000, SnapshotFolders: snapshotFolders, Disk: disk, Log: servertest.NewLogger(log)}
 		s := &server{Config: config, own: own, anonymous: own, assume: identity.assume}
 		for _, uid := range []int{alice, bob, colleague} { // an emulated machine is slow to start a program
 			s.groups.store(uid, nil, nil, time.Now().Add(time.Hour))

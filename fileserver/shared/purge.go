@@ -56,7 +56,7 @@ func (r *request) recordRemoval(id, dir string, err error) {
 		err = fmt.Errorf("cannot remove the parts of upload %s: %w", id, err)
 	}
 	if r.failedRemovals.Record(r.state.locate(dir), err) {
-		fmt.Fprintf(r.Log, "doorward-s3: %v; the server will try again\n", err)
+		r.Log.Warn("a removal has failed; the server will try again", "reason", err)
 	}
 }
 

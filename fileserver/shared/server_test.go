@@ -66,7 +66,7 @@ func startSite(t *testing.T, dir string, open func(*testing.T, Config) *server) 
 	must(t, os.Chmod(dir, 0o755))
 	must(t, os.MkdirAll(s.folder, 0o777))
 	must(t, os.Chmod(s.folder, 0o777))
-	s.server = open(t, Config{Dir: dir, Log: s.log})
+	s.server = open(t, Config{Dir: dir, Log: servertest.NewLogger(s.log)})
 	client, stop := servertest.Serve(t, s.server, servertest.NewConfig(servertest.NewSocket(t)))
 	s.stop = stop
 	s.Client = client.As(alice, users)
@@ -78,19 +78,19 @@ func (s *site) path(names ...string) string { return filepath.Join(s.folder, fil
 func TestConformance(t *testing.T) {
 	servertest.Conformance(t, false, func(t *testing.T, disk durable.Syncer, log io.Writer) (fileserver.Backend, string, string) {
 		dir := t.TempDir()
-		return openWithoutRoot(t, Config{Dir: dir, Disk: disk, Log: log}), dir, dir
+		return openWithoutRoot(t, Config{Dir: dir, Disk: disk, Log: servertest.NewLogger(log)}), dir, dir
 	})
 }
 
 func TestModel(t *testing.T) {
 	tier.CI(t)
-	files := openWithoutRoot(t, Config{Dir: t.TempDir(), Disk: durable.Off, Log: t.Output()})
+	files := openWithoutRoot(t, Config{Dir: t.TempDir(), Disk: durable.Off, Log: servertest.NewLogger(t.Output())})
 	client, _ := servertest.Serve(t, files, servertest.NewConfig(servertest.NewSocket(t)))
 	modeltest.Run(t, modeltest.Server{Client: client})
 }
 
 func TestABucketWhoseStatFailsIsListedWithoutATime(t *testing.T) {
-	s := openWithoutRoot(t, Config{Dir: t.TempDir(), Log: t.Output()})
+	s := openWithoutRoot(t, Config{Dir: t.TempDir(), Log: servertest.NewLogger(t.Output())})
 	if _, err := s.ReadCreationTime("deleted"); !durable.IsMissing(err) {
 		t.Errorf("a deleted bucket has the error %v", err)
 	}

@@ -3,7 +3,6 @@
 package shared
 
 import (
-	"fmt"
 	"path"
 	"slices"
 
@@ -35,7 +34,7 @@ func (r *request) rejectSnapshots(parent folder, name string) error {
 		return nil
 	}
 	if _, isLogged := r.withSnapshots.LoadOrStore(r.bucket, true); !isLogged {
-		fmt.Fprintf(r.Log, "doorward-s3: the bucket %s omits %q, and any further folder with a name in the option --snapshot-folders\n", r.bucket, r.locate(e.path))
+		r.Log.Info("a bucket omits a folder, and any further one with a name in the option --snapshot-folders", "bucket", r.bucket, "folder", r.locate(e.path))
 	}
 	return errSnapshots
 }

@@ -12,6 +12,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/servertest"
 )
 
 func withSnapshots(open func(*testing.T, Config) *server) func(*testing.T, Config) *server {
@@ -118,7 +120,7 @@ func TestStatusDoesNotSuggestMappingSnapshots(t *testing.T) {
 	dir := t.TempDir()
 	must(t, os.Mkdir(dir+"/~snapshot", 0o755))
 	must(t, os.Mkdir(dir+"/pi_smith", 0o755))
-	causes, err := openWithoutRoot(t, Config{Dir: dir, Log: t.Output(), SnapshotFolders: []string{"~snapshot"}}).describeUnserved()
+	causes, err := openWithoutRoot(t, Config{Dir: dir, Log: servertest.NewLogger(t.Output()), SnapshotFolders: []string{"~snapshot"}}).describeUnserved()
 	if err != nil || len(causes) != 1 || !strings.Contains(causes[0], "pi_smith") {
 		t.Errorf("got %q, %v", causes, err)
 	}

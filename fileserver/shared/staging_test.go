@@ -152,7 +152,7 @@ func (a *alternating) CompleteUpload(r *call.Request, c *multipart.Completion) (
 
 // TestTwoServersShareAnUpload sends each part and the completion twice, all at once.
 func TestTwoServersShareAnUpload(t *testing.T) {
-	config := Config{Dir: t.TempDir(), Log: t.Output()}
+	config := Config{Dir: t.TempDir(), Log: servertest.NewLogger(t.Output())}
 	both := &alternating{server: openWithoutRoot(t, config), other: openWithoutRoot(t, config)}
 	c, _ := servertest.Serve(t, both, servertest.NewConfig(servertest.NewSocket(t)))
 	must(t, c.MakeBucket())
@@ -273,7 +273,7 @@ func TestTheStagingFolderOfAColleagueIsOnlyReported(t *testing.T) {
 // wantReport checks that the log names a staging folder that the server has left.
 func (s *site) wantReport(u *servertest.Upload) {
 	s.T.Helper()
-	if want := fmt.Sprintf("as root, remove the folder %q", s.stagingOf(u)); !strings.Contains(s.log.String(), want) {
+	if want := fmt.Sprintf(`as root, remove the folder \"%s\"`, s.stagingOf(u)); !strings.Contains(s.log.String(), want) {
 		s.T.Errorf("the log lacks %s: %s", want, s.log)
 	}
 }

@@ -100,7 +100,7 @@ func (s *server) checkDefaultState() error {
 		return fmt.Errorf("the state directory (option --state): %w", err)
 	}
 	if _, err := unix.Getxattr(st.locate(lockFile), recordAttribute, nil); err == unix.ENOTSUP && s.State == "" {
-		fmt.Fprintf(s.Log, "doorward-s3: %s has no extended attributes, so ETags, tags and metadata are stored in %s. A file that is renamed in a shell loses them\n", s.Dir, stateDir)
+		s.Log.Warn("the directory has no extended attributes, so ETags, tags and metadata are stored in its state directory. A file that is renamed in a shell loses them", "directory", s.Dir, "state", stateDir)
 	}
 	return nil
 }

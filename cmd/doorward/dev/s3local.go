@@ -4,6 +4,7 @@ package dev
 
 import (
 	"context"
+	"log/slog"
 	"path/filepath"
 
 	"github.com/doorward/doorward/authz/sigv4"
@@ -43,7 +44,7 @@ func startLocalS3(config Config, dir string) (*s3Server, error) {
 			return c, errS3NotReady
 		case <-isOpen:
 		}
-		c.UseLocalServer(fileserver.NewHandler(files, fileserver.Config{AccessKey: s3AccessKey, Log: config.Err}), sigv4.Credentials{AccessKeyID: s3AccessKey})
+		c.UseLocalServer(fileserver.NewHandler(files, fileserver.Config{AccessKey: s3AccessKey, Log: config.newFileLogger()}), sigv4.Credentials{AccessKeyID: s3AccessKey})
 		return c, nil
 	}
 	return &s3Server{part, await}, nil
@@ -52,10 +53,13 @@ func startLocalS3(config Config, dir string) (*s3Server, error) {
 func (c *Config) describeFiles(dir string) private.Config {
 	files := private.Config{
 		Objects: c.Objects, Metadata: dir, Marker: filepath.Join(dir, private.MarkerName),
-		Disk: fileserver.ChooseSyncer(c.NoSync, c.Err), Log: c.Err, Reserve: private.DefaultReserve,
+		Disk: fileserver.ChooseSyncer(c.NoSync, c.newFileLogger()), Log: c.newFileLogger(), Reserve: private.DefaultReserve,
 	}
 	if s := c.Standalone; s != nil && s.ExpireVersions != 0 {
 		files.VersionExpiry = private.VersionExpiry{Age: s.ExpireVersions, Buckets: []string{private.AllBuckets}}
 	}
 	return files
 }
+
+// newFileLogger has its own level, because the log of the file server is the only record of what has expired.
+func (c *Config) newFileLogger() *slog.Logger { return slog.New(slog.NewTextHandler(c.Err, nil)) }

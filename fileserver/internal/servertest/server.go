@@ -3,6 +3,8 @@ package servertest
 
 import (
 	"context"
+	"io"
+	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
@@ -57,7 +59,7 @@ func (w watchedExpiry) ExpireUploads(ctx context.Context, cutoff time.Time) {
 // that the test starts would skip the bucket at which that one is.
 func Serve(t testing.TB, files fileserver.Backend, config fileserver.Config) (c *Client, stop func()) {
 	t.Helper()
-	config.Log = t.Output()
+	config.Log = NewLogger(t.Output())
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	expired := make(chan struct{})
@@ -99,3 +101,6 @@ func RequireRoot(t testing.TB) {
 		t.Skip("NOT TESTED: only root can mount file systems and act as other users")
 	}
 }
+
+// NewLogger returns a logger with the format of the server.
+func NewLogger(w io.Writer) *slog.Logger { return slog.New(slog.NewTextHandler(w, nil)) }

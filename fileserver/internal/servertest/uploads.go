@@ -357,7 +357,7 @@ func testExpiry(s *site) {
 	s.must(active.Complete(1, 2))
 	for _, u := range []*Upload{idle, empty, sending} {
 		s.WantCode(u.Send(1, "late"), "NoSuchUpload")
-		if want := fmt.Sprintf(`upload %s of "bucket/%s" has expired`, u.ID, u.Key); !strings.Contains(s.log.String(), want) {
+		if want := fmt.Sprintf(`has expired" upload=%s object=bucket/%s `, u.ID, u.Key); !strings.Contains(s.log.String(), want) {
 			s.t.Errorf("the log lacks %s: %s", want, s.log)
 		}
 	}
