@@ -14,7 +14,6 @@ const maxExpiryInterval = time.Hour
 // removed, so that status follows the remedy.
 func newUploadJob(files Backend, expiry time.Duration) Job {
 	return Job{
-		Name:       "expire uploads",
 		Interval:   min(cmp.Or(expiry/10, maxExpiryInterval), maxExpiryInterval),
 		NeedsRetry: func() bool { return len(files.Findings()[fileprotocol.PartsNotRemoved]) > 0 },
 		Run: func(ctx context.Context) {
@@ -30,5 +29,5 @@ func newUploadJob(files Backend, expiry time.Duration) Job {
 // newSweepJob runs every hour, but not at the start, so that an operator who has restored an old copy can still turn it off. It
 // spends at most 5% of its time on that, because it reads every key.
 func newSweepJob(files Backend) Job {
-	return Job{Name: "sweep", Run: files.Sweep, Delay: maxExpiryInterval, Interval: maxExpiryInterval, Rest: 19}
+	return Job{Run: files.Sweep, Delay: maxExpiryInterval, Interval: maxExpiryInterval, Rest: 19}
 }

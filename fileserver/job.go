@@ -2,14 +2,12 @@ package fileserver
 
 import (
 	"context"
-	"runtime/pprof"
 	"time"
 )
 
 // Job is work that [Maintain] repeats in the background.
 type Job struct {
-	Name string // labels its goroutine in profiles
-	Run  func(context.Context)
+	Run func(context.Context)
 	// Delay precedes the first run, and Interval each later one.
 	Delay, Interval time.Duration
 	// Rest is the minimum time between two runs, as a multiple of the duration of the first of them.
@@ -24,7 +22,6 @@ const retryInterval = time.Minute
 
 // repeat runs the job until ctx is done.
 func (j Job) repeat(ctx context.Context) {
-	pprof.SetGoroutineLabels(pprof.WithLabels(ctx, pprof.Labels("job", j.Name)))
 	for j.awaitTurn(ctx) {
 		began := time.Now()
 		j.Run(ctx)

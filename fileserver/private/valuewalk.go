@@ -30,7 +30,7 @@ type valueWalk struct {
 
 // Jobs implements [fileserver.Backend].
 func (b *Backend) Jobs() []fileserver.Job {
-	return []fileserver.Job{{Name: "remove released values", Run: b.removeReleasedValues, Interval: 24 * time.Hour, Rest: 4, Wake: b.releases.crowded}}
+	return []fileserver.Job{{Run: b.removeReleasedValues, Interval: 24 * time.Hour, Rest: 4, Wake: b.releases.crowded}}
 }
 
 // removeReleasedValues removes the large tags, metadata and tables of deleted objects. It removes nothing unless it can read every file.
