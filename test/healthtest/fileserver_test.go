@@ -90,8 +90,7 @@ var fileServerRows = []row{{
 		s.useBuiltIn()
 		return s.reportFinding("expiry_paused", "nothing expires until 2100-01-01T00:00:00Z")
 	},
-	want:      conditions{health.ExpiryPaused},
-	atGateway: conditions{health.ExpiryPaused},
+	want: conditions{health.ExpiryPaused},
 }, {
 	name: "a bucket was restored without its old versions",
 	cause: func(s *site) func() {
