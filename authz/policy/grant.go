@@ -74,6 +74,9 @@ func ParseGrant(text string) (Grant, error) {
 	if !hasScheme || !hasAccess {
 		return Grant{}, errors.New("a grant has the form s3://BUCKET/FOLDER/=PERMISSIONS, such as s3://photos/2026/=read,write")
 	}
+	if strings.Contains(path, "s3://") {
+		return Grant{}, errors.New("it has several folders: repeat the flag for each")
+	}
 	bucket, prefix, _ := strings.Cut(path, "/")
 	return NewGrant(bucket, prefix, strings.Split(access, ","))
 }

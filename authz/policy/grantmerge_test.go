@@ -23,14 +23,16 @@ func TestParseGrant(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"":                     "has the form",
-		"runs/42/=read":        "has the form",
-		"s3://runs/42/":        "has the form",
-		"s3://lake/year=2026/": `access "2026/" is not known`,
-		"s3://runs/42/=":       `access "" is not known`,
-		"s3://runs//=write":    "begins with a slash", // an unset variable
-		"s3:///42/=read":       "cannot be the name of a bucket",
-		"s3://*=read":          "cannot be the name of a bucket",
+		"":                                 "has the form",
+		"runs/42/=read":                    "has the form",
+		"s3://runs/42/":                    "has the form",
+		"s3://lake/year=2026/":             `access "2026/" is not known`,
+		"s3://runs/42/=":                   `access "" is not known`,
+		"s3://runs//=write":                "begins with a slash", // an unset variable
+		"s3:///42/=read":                   "cannot be the name of a bucket",
+		"s3://a/=write,s3://runs/=read":    "repeat the flag",
+		"s3://runs/=write s3://lake/=read": "repeat the flag",
+		"s3://*=read":                      "cannot be the name of a bucket",
 	} {
 		if _, err := ParseGrant(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)
