@@ -50,7 +50,8 @@ var (
 
 	// ErrTooOld: the store is below iam.MinimumLevel, and the leader has not raised it. Nothing happened.
 	ErrTooOld = fmt.Errorf("cluster: the cluster version is below that of the previous release; upgrade the hosts that delay it "+
-		"(doorward status, at the leader), or transfer the leadership to this node (doorward cluster transfer); %w", iam.ErrUnchanged)
+		"(doorward status, at the leader); a transfer of the leadership to this node (doorward cluster transfer) also raises it, "+
+		"but upgraded nodes reject those hosts; %w", iam.ErrUnchanged)
 
 	// ErrNotInitialized: the node belongs to no cluster yet; run init or join.
 	ErrNotInitialized = errors.New("cluster: node is not initialised (run doorward init or doorward join)")

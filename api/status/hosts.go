@@ -68,7 +68,7 @@ func (c *checker) checkEachHost() {
 			c.raiseAt(health.Host, f.Named(s.Name))
 		}
 		if s.DelaysRaise {
-			c.raise(health.HostDelaysUpgrade.New("it delays cluster version %d, because its version is %s", wire.FeatureLevel, cmp.Or(s.Version, "unknown")).Named(s.Name))
+			c.raise(describeDelay(&s).Named(s.Name))
 		}
 	}
 	for _, e := range c.enrolled {
@@ -79,6 +79,14 @@ func (c *checker) checkEachHost() {
 		}
 	}
 	c.checkAllHosts(known)
+}
+
+// describeDelay describes a host that is older than this release. Its level is zero if no node has seen it.
+func describeDelay(s *nodeapi.Sidecar) health.Finding {
+	if 0 < s.Level && s.Level < iam.MinimumLevel {
+		return health.HostDelaysUpgrade.New("its version %s is before the previous release, so upgraded nodes reject it: upgrade it before the other nodes", s.Version)
+	}
+	return health.HostDelaysUpgrade.New("it delays cluster version %d, because its version is %s", wire.FeatureLevel, cmp.Or(s.Version, "unknown"))
 }
 
 func (c *checker) diagnoseHost(s *nodeapi.Sidecar) []health.Finding {
