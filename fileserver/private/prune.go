@@ -69,6 +69,9 @@ func (b *Backend) checkPrunable() error {
 	for _, name := range names {
 		err = errors.Join(err, b.checkBucket(name), b.diagnoseHistory(name))
 	}
+	for name, cause := range b.dirs.findMissingBuckets {
+		err = errors.Join(err, fmt.Errorf("bucket %s: %w", name, cause))
+	}
 	return err
 }
 

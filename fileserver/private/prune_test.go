@@ -51,6 +51,11 @@ func TestPruningFailsIfFilesMayBeAbsent(t *testing.T) {
 		"no bucket is there":      {func(t *testing.T, dirs layout) { must(t, os.RemoveAll(dirs.bucket("bucket").path())) }, "has no bucket"},
 		"a bucket is not mounted": {func(t *testing.T, dirs layout) { must(t, os.Mkdir(dirs.objects+"/photos", 0o700)) }, "mount it"},
 		"versions are missing":    {func(t *testing.T, dirs layout) { must(t, os.RemoveAll(dirs.versionsIn("bucket").path())) }, "are missing"},
+		"a bucket with old versions is not there": {func(t *testing.T, dirs layout) {
+			version := dirs.versionsIn("photos").path() + "/aa/bb/cc/key/version"
+			must(t, os.MkdirAll(filepath.Dir(version), 0o700))
+			must(t, os.WriteFile(version, nil, 0o600))
+		}, "its folder is missing"},
 		"a bucket has no ID": {func(t *testing.T, dirs layout) {
 			must(t, unix.Removexattr(dirs.bucket("bucket").path(), xattrPrefix+historyAttribute))
 		}, "no start has recorded"},
