@@ -35,25 +35,21 @@ func TestTheBuiltInServerStoresOnlyRulesThatTheirAuthorCouldApply(t *testing.T) 
 	author.want(t, getRules, 200, "tmp/")
 }
 
-func TestRulesNeedASidecarThatChecksFolders(t *testing.T) {
+func TestRulesAreSetBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	release, server := releases.Doorward(t), startBuiltInServer(t)
 	server.do(t, object("PUT", "lab", ""))
-	flags := []string{"--backend", server.url, "--backend-key-file", writeKey(t, server.key), "--backend-supports", "logging,lifecycle"}
+	flags := []string{"--backend", server.url, "--backend-key-file", writeKey(t, server.key)}
 	dev, err := stage.StartDev(t.Context(), stage.Config{Doorward: release, Dir: shortTempDir(t)}, flags...)
 	must(t, err)
 	t.Cleanup(func() { _ = dev.Close() })
 	released := &site{dev: dev, gateway: endpoint{dev.S3, sigv4.Credentials{AccessKeyID: iam.AccessKeyID(dev.AccessKey), Secret: dev.SecretKey}}}
 	gateway := released.startGateway(t, flags...)
 
-	released.gateway.want(t, putRule("tmp/"), 501, "only from a gateway that checks")
-	gateway.want(t, putRule("tmp/"), 501, "The sidecar is older")
-	gateway.want(t, getRules, 404, "NoSuchLifecycleConfiguration")
-	gateway.want(t, object("DELETE", "lab", "").with("lifecycle", ""), 204)
-	logging := object("PUT", "lab", "<BucketLoggingStatus><LoggingEnabled><TargetBucket>lab</TargetBucket></LoggingEnabled></BucketLoggingStatus>").with("logging", "")
-	if got, want := gateway.try(t, logging), server.try(t, logging); got.element("Message") != want.element("Message") {
-		t.Errorf("a target bucket is no longer forwarded: %s", got.body)
-	}
+	released.gateway.want(t, putRule("old/"), 200)
+	server.want(t, getRules, 200, "old/")
+	gateway.want(t, putRule("new/"), 200) // with the sidecar of the release
+	server.want(t, getRules, 200, "new/")
 }
 
 func TestTheAWSCLIManagesLifecycleRules(t *testing.T) {
