@@ -35,13 +35,11 @@ func pruneValues(args []string, out io.Writer) error {
 		return err
 	case pruned.Count == 0:
 		fmt.Fprintln(out, "No value is unused.")
-		return nil
 	case isDryRun:
 		fmt.Fprintf(out, "Would move %d unused values (%d bytes) to %s.\n", pruned.Count, pruned.Bytes, pruned.To)
 	default:
 		fmt.Fprintf(out, "Moved %d unused values (%d bytes) to %s. Delete that folder when --verify finds no damage. To undo this, move its files to %s.\n",
 			pruned.Count, pruned.Bytes, pruned.To, pruned.From)
 	}
-	fmt.Fprintf(out, "Only the buckets in %s were searched. The values of buckets in another --s3-root count as unused.\n", config.Objects)
 	return nil
 }

@@ -2,7 +2,6 @@ package private
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -121,29 +120,36 @@ func TestAStartWithoutTheFolderOfVersionsCreatesNothing(t *testing.T) {
 	for name, row := range map[string]struct {
 		missing string
 		isBound bool
-		creates []string // by the operator
+		named   []string // the operator creates these
 	}{
 		"the whole backend":               {".", true, []string{"versions"}},
 		"the versions":                    {"versions", true, []string{"versions"}},
-		"the backend of the last release": {".", false, []string{"versions"}},
-		"its versions":                    {"versions", false, []string{"versions", "versions/bucket"}},
+		"the backend of the last release": {".", false, []string{"versions/bucket", "versions/other"}},
+		"its versions":                    {"versions", false, []string{"versions/bucket", "versions/other"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dirs := newLayout(t, withXattrs)
 			s := startVersioned(t, dirs)
 			s.putAll("a", "a")
+			_, err := s.CreateBucket(s.ctx, &s3.CreateBucketInput{Bucket: new("other"), ObjectLockEnabledForBucket: new(true)})
+			must(t, err)
 			if !row.isBound {
 				s.unbind()
+				must(t, s.files.store.remove(dirs.bucket("other"), historyAttribute))
 			}
 			s.stop()
 			must(t, os.RemoveAll(filepath.Join(dirs.metadata, row.missing)))
-			for _, folder := range row.creates {
-				before, folder := listChangeTimes(t, dirs), filepath.Join(dirs.metadata, folder)
-				_, err := Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Disk: durable.Off, Log: servertest.NewLogger(io.Discard)})
-				wantLog(t, fmt.Sprint(err), folder+" is missing: mount its disk")
-				if !errors.Is(err, ErrMissingVersions) || !slices.Equal(before, listChangeTimes(t, dirs)) {
-					t.Fatalf("the start has changed the directory, or returned %v", err)
-				}
+			before, config := listChangeTimes(t, dirs), Config{Objects: dirs.objects, Metadata: dirs.metadata, Disk: durable.Off, Log: servertest.NewLogger(io.Discard)}
+			_, err = Open(config)
+			if !errors.Is(err, ErrMissingVersions) || !slices.Equal(before, listChangeTimes(t, dirs)) {
+				t.Fatalf("the start has changed the directory, or returned %v", err)
+			}
+			if err := new(Verifier).Run(config); row.missing != "." && !errors.Is(err, ErrMissingVersions) {
+				t.Errorf("the verification returns %v", err)
+			}
+			for _, folder := range row.named {
+				folder = filepath.Join(dirs.metadata, folder)
+				wantLog(t, err.Error(), folder+" is missing")
 				must(t, os.MkdirAll(folder, 0o700))
 			}
 			s = startServer(t, dirs)

@@ -26,6 +26,9 @@ func (l layout) largeValues() string { return filepath.Join(l.metadata, "large-v
 // pruned holds the values that [PruneValues] has moved.
 func (l layout) pruned() string { return filepath.Join(l.metadata, "pruned") }
 
+// served has a file for each directory of objects that has been served with this metadata.
+func (l layout) served() string { return filepath.Join(l.metadata, "served") }
+
 // attributeFiles holds all attributes if there are no extended attributes. It exists only then.
 func (l layout) attributeFiles() string { return filepath.Join(l.metadata, "attribute-files") }
 

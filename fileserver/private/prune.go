@@ -66,6 +66,7 @@ func (b *Backend) checkPrunable() error {
 	if names == nil {
 		return fmt.Errorf("%s has no bucket: mount its disk, or name the directory of the buckets with --objects", b.dirs.objects)
 	}
+	err = b.dirs.checkSoleDirectory()
 	for _, name := range names {
 		err = errors.Join(err, b.checkBucket(name), b.diagnoseHistory(name))
 	}

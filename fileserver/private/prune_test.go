@@ -56,6 +56,7 @@ func TestPruningFailsIfFilesMayBeAbsent(t *testing.T) {
 			must(t, os.MkdirAll(filepath.Dir(version), 0o700))
 			must(t, os.WriteFile(version, nil, 0o600))
 		}, "its folder is missing"},
+		"no start has recorded the directory": {func(t *testing.T, dirs layout) { must(t, os.RemoveAll(dirs.served())) }, "start the server once"},
 		"a bucket has no ID": {func(t *testing.T, dirs layout) {
 			must(t, unix.Removexattr(dirs.bucket("bucket").path(), xattrPrefix+historyAttribute))
 		}, "no start has recorded"},

@@ -17,7 +17,7 @@ var (
 	FilesDamaged = declare(Condition{
 		Code: "files_damaged", Component: Gateway, Severity: Warning,
 		Title:   "Some stored files are damaged",
-		Summary: "Downloads and copies of their objects fail.",
+		Summary: "Downloads and copies of their objects fail, or lack the metadata.",
 		Remedy:  "The file server's log names the files. Restore them or upload them again, and check the disk. doorward-s3 --verify finds all such files.",
 	})
 	GroupLookupFailed = declare(Condition{
