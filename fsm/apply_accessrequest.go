@@ -10,6 +10,7 @@ import (
 
 const (
 	maxPendingRequests = 20  // pending requests per user, including requests from the last day that were withdrawn
+	maxUnanswered      = 40  // likewise, and those that have expired, each of which has sent a notification
 	maxAccessRequests  = 100 // stored requests per user, including closed ones
 	maxApprovers       = 100 // per bucket or folder
 	maxReason          = 1000
@@ -51,22 +52,36 @@ func (s *step) newAccessRequest(r *iam.AccessRequest) *iam.Error {
 }
 
 // makeRoomFor adds a request. If the user has too many, it evicts the oldest closed request. A request that still grants
-// access is retained, because it records the approver and determines who can revoke the access.
+// access is retained, because it records the approver and determines who can revoke the access. So is one that counts
+// toward a limit.
 func (s *step) makeRoomFor(r *iam.AccessRequest) *iam.Error {
-	all, unanswered := 0, 0
+	all, pending, expired := 0, 0, 0
+	yesterday := s.clock().Add(-24 * time.Hour)
 	var oldest *iam.AccessRequest
 	for old := range s.requestsOf(r.Account, r.UserID) {
 		all++
-		if old.Status == iam.RequestPending || old.Status == iam.RequestWithdrawn && old.Changed > s.clock().Add(-24*time.Hour) {
-			unanswered++
+		isCounted := false
+		isClosed := old.Status != iam.RequestPending
+		switch {
+		case s.hasExpired(old):
+			isClosed = true
+			isCounted = old.Until > yesterday
+			if isCounted {
+				expired++
+			}
+		case !isClosed, old.Status == iam.RequestWithdrawn && old.Changed > yesterday:
+			isCounted = s.view.Level() >= iam.ExpiredRequestLevel
+			pending++
 		}
-		if old.Status != iam.RequestPending && !old.Gives(s.clock()) && (oldest == nil || old.Created < oldest.Created) {
+		if isClosed && !isCounted && !old.Gives(s.clock()) && (oldest == nil || old.Created < oldest.Created) {
 			oldest = old
 		}
 	}
 	switch {
-	case unanswered >= maxPendingRequests:
-		return iam.Errorf(iam.LimitExceeded, "%d access requests of %s are pending or were withdrawn in the last 24 hours, which is the limit. Wait for an approver's decision.", unanswered, r.User)
+	case pending >= maxPendingRequests:
+		return iam.Errorf(iam.LimitExceeded, "%d access requests of %s are pending or were withdrawn in the last 24 hours, which is the limit. Wait for an approver's decision.", pending, r.User)
+	case pending+expired >= maxUnanswered:
+		return iam.Errorf(iam.LimitExceeded, "%d access requests of %s are pending, or have expired or were withdrawn in the last 24 hours, which is the limit. Try again tomorrow.", pending+expired, r.User)
 	case all >= maxAccessRequests && oldest == nil:
 		return iam.Errorf(iam.LimitExceeded, "%s has %d pending or approved access requests, which is the limit. Withdraw or revoke one, or request access to a whole bucket.", r.User, all)
 	case all >= maxAccessRequests:
@@ -74,6 +89,14 @@ func (s *step) makeRoomFor(r *iam.AccessRequest) *iam.Error {
 	}
 	s.put(iam.Change{AccessRequest: r})
 	return nil
+}
+
+// hasExpired reports whether a request has expired before any decision, also if it was withdrawn afterwards.
+func (s *step) hasExpired(r *iam.AccessRequest) bool {
+	if r.Until == 0 || s.view.Level() < iam.ExpiredRequestLevel {
+		return false
+	}
+	return r.Status == iam.RequestPending && r.Until <= s.clock() || r.Status == iam.RequestWithdrawn && r.Until <= r.Changed
 }
 
 func (s *step) requestsOf(account iam.AccountID, user iam.UniqueID) func(yield func(*iam.AccessRequest) bool) {

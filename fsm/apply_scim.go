@@ -71,10 +71,16 @@ func (s *step) nameTombstone(u *iam.User) iam.Change {
 	return iam.Change{DeletedUser: &iam.DeletedUser{Account: u.Account, Digest: digest, Deleted: s.clock()}}
 }
 
+// isKnownByID reports whether a provisioned user's name matches no one, because its externalId matches an SSO user.
+func isKnownByID(v *state.View, u *iam.User) bool {
+	isOfProvider := func(other *iam.User) bool { return other.Person.Provider == v.SCIMProvider(u.Account) }
+	return v.Level() >= iam.MatchLevel && slices.ContainsFunc(v.MatchedByID(u), isOfProvider)
+}
+
 // recordFormerNames returns the tombstones for those earlier versions of provisioned users that were renamed while they are disabled.
 func (s *step) recordFormerNames(v *state.View, versions []*iam.User) (changes []iam.Change) {
 	for _, was := range versions {
-		if !was.SCIM.Pushed() || !was.IsDisabled() {
+		if !was.SCIM.Pushed() || !was.IsDisabled() || isKnownByID(v, was) {
 			continue
 		}
 		if is, ok := v.ProvisionedUser(was.Account, was.ID); ok && is.IsDisabled() && !strings.EqualFold(is.SCIM.Name, was.SCIM.Name) {
@@ -100,8 +106,11 @@ func (s *step) recordDeletedUser(u *iam.User) {
 	if u.SCIM == nil {
 		return
 	}
-	if u.SCIM.Pushed() && s.view.Level() >= iam.PersonLevel {
+	if u.SCIM.Pushed() && s.view.Level() >= iam.PersonLevel && !isKnownByID(s.view, u) {
 		s.put(s.nameTombstone(u))
+	}
+	if u.SCIM.Pushed() && s.view.Level() >= iam.MatchLevel {
+		s.put(iam.Change{DeletedUser: &iam.DeletedUser{Account: u.Account, Digest: iam.DigestOf(iam.IdentifierOfMatch(u.ID)), Deleted: s.clock()}})
 	}
 	for _, id := range []string{u.SCIM.ExternalID, u.SCIM.Subject} {
 		if id != "" {

@@ -16,9 +16,10 @@ import (
 // changedPersons has the causes for which links can be outdated after a command.
 type changedPersons struct {
 	users         []*iam.User                           // both versions
+	named         []*iam.User                           // that are new, or have other names or SCIM attributes
 	values        map[iam.AccountID]map[claimValue]bool // whose groups have changed, for any provider
 	scimProviders map[iam.AccountID]string              // before a command that may change them
-	isRaised      bool                                  // to [iam.PersonLevel]
+	isRaised      bool                                  // to [iam.PersonLevel] or [iam.MatchLevel]
 }
 
 // findChangedPersons must be called before the changes are applied.
@@ -27,6 +28,8 @@ func (s *step) findChangedPersons() (found changedPersons) {
 		switch table := c.Table(); {
 		case s.view.Level() < iam.PersonLevel:
 			found.isRaised = found.isRaised || c.Level != nil && c.Level.Number >= iam.PersonLevel
+		case c.Level != nil:
+			found.isRaised = found.isRaised || s.view.Level() < iam.MatchLevel && c.Level.Number >= iam.MatchLevel
 		case table == iam.TableUsers:
 			found.addUser(s.view, s.view.Inverse(c).User, c.User)
 		case table == iam.TableRoles:
@@ -45,6 +48,9 @@ func (c *changedPersons) addUser(v *state.View, was, is *iam.User) {
 	if was != nil && is != nil && hasSameLinks(was, is) {
 		return
 	}
+	if is != nil && (was == nil || !was.SCIM.Equal(is.SCIM) || !slices.Equal(was.ClaimedNames(), is.ClaimedNames())) {
+		c.named = append(c.named, is)
+	}
 	for _, u := range []*iam.User{was, is} {
 		if u == nil {
 			continue
@@ -59,7 +65,7 @@ func (c *changedPersons) addUser(v *state.View, was, is *iam.User) {
 // hasSameLinks reports whether two versions of a user are equal in everything that a [linker] reads or writes.
 func hasSameLinks(a, b *iam.User) bool {
 	return a.Name == b.Name && a.Role == b.Role && a.Person == b.Person && a.OwnClient == b.OwnClient && a.UUID == b.UUID &&
-		a.SCIM.Equal(b.SCIM) && a.SCIMProvider == b.SCIMProvider && a.IsDisabled() == b.IsDisabled() &&
+		a.SCIM.Equal(b.SCIM) && a.SCIMProvider == b.SCIMProvider && a.IsDisabled() == b.IsDisabled() && hasSameMatches(a, b) &&
 		slices.EqualFunc(a.Claims, b.Claims, iam.Claim.Equal) && slices.Equal(a.Groups, b.Groups) && linksOf(a).equal(linksOf(b))
 }
 
@@ -105,6 +111,14 @@ func (s *step) linkPersons(next *state.Builder, changed changedPersons) {
 		s.addDerived(next, recordSCIMProvider(next.Peek(), account))
 		if v := next.Peek(); v.SCIMProvider(account) != changed.scimProviders[account] {
 			changed.users = slices.AppendSeq(changed.users, v.Users(account, ""))
+			changed.named = slices.AppendSeq(changed.named, v.Users(account, ""))
+		}
+	}
+	if next.Peek().Level() >= iam.MatchLevel && len(changed.users)+len(s.signIns) > 0 {
+		matched := rematch(next.Peek(), &changed, s.signIns)
+		s.addDerived(next, matched)
+		for _, c := range matched {
+			changed.users = append(changed.users, c.User)
 		}
 	}
 	for _, account := range slices.Sorted(maps.Keys(changed.values)) {

@@ -50,7 +50,7 @@ func relink(v *state.View, changed []*iam.User) (changes []iam.Change) {
 		if u, ok := v.User(version.Account, version.Name); ok {
 			queue = append(queue, u)
 		}
-		queue = append(l.appendRelated(queue, version), v.SSOUsersByName(version)...)
+		queue = append(l.appendRelated(queue, version), v.SSOUsersMatching(version)...)
 	}
 	done := make(map[idInAccount]bool, len(queue))
 	for i := 0; i < len(queue); i++ {
@@ -141,7 +141,7 @@ func (l *linker) linkSSOUser(u *iam.User) (found links) {
 		return found
 	}
 	for _, source := range sources {
-		for _, provisioned := range l.view.ProvisionedByName(source) {
+		for _, provisioned := range l.view.MatchedByName(source) {
 			found.users = append(found.users, provisioned.Name)
 		}
 	}
@@ -225,7 +225,7 @@ func valuesOf(u *iam.User) iter.Seq[claimValue] {
 	}
 }
 
-func sortedSet(names []string) []string {
+func sortedSet[S ~string](names []S) []S {
 	if len(names) == 0 {
 		return nil
 	}

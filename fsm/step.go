@@ -22,6 +22,8 @@ type step struct {
 	count    int    // records that a bulk command touched
 	moved    []move // users and roles, for policies that name them
 
+	signIns []iam.KeepPerson // that have names to match
+
 	ahead *state.Builder // the view with the first changes, if a batch has made one
 	added int            // how many of them
 

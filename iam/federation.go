@@ -10,6 +10,7 @@ const (
 	// MFATag is "true" on a session whose owner used multi-factor authentication at a provider that is trusted for it.
 	MFATag = "aws:MultiFactorAuthPresent"
 	// UserTag is on an SSO session. It names the user that represents the session's owner in its role, which may not exist yet.
+	// On an LDAP session without a user of its own name, it names another user of the entry, whose restrictions apply.
 	UserTag = "aws:SignInUser"
 	// EntryTag is a digest of the DN and the unique id of an LDAP entry. It is on the entry's sessions and, from the first access
 	// request on, on the user that represents the entry.

@@ -2,6 +2,7 @@ package iam
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 )
 
@@ -21,6 +22,19 @@ func (u *User) ClaimedNames() (names []string) {
 
 // IdentifierOfUserName returns the id that finds a provisioned user, or its tombstone, by userName.
 func IdentifierOfUserName(name string) string { return "userName:" + strings.ToLower(name) }
+
+// IdentifierOfMatch returns the id that finds the SSO users whom a provisioned user has matched by name, or that user's tombstone.
+func IdentifierOfMatch(id UniqueID) string { return "match:" + string(id) }
+
+// MatchIdentifiers returns the [IdentifierOfMatch] of each of the user's matches that is not cleared.
+func (u *User) MatchIdentifiers() (ids []string) {
+	for _, id := range u.Matches {
+		if !slices.Contains(u.Unmatched, id) {
+			ids = append(ids, IdentifierOfMatch(id))
+		}
+	}
+	return ids
+}
 
 // SCIM holds the attributes of a user or group as an identity provider provisioned them. Token is set on the user as whom
 // the provider makes its SCIM calls.

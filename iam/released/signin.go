@@ -49,7 +49,7 @@ func HasMFA(s *iam.Session) bool { return s.Tag(iam.MFATag) == "true" }
 // MFATag returns the tag that [HasMFA] reads.
 func MFATag() iam.Tag { return iam.Tag{Key: iam.MFATag, Value: "true"} }
 
-// SignInUser returns the name of the user that represents the owner of an SSO session, or "".
+// SignInUser returns the name of the user that represents the owner of an SSO session, or that restricts an LDAP session, or "".
 func SignInUser(s *iam.Session) string { return s.Tag(iam.UserTag) }
 
 // SignInUserTag returns the tag that [SignInUser] reads.

@@ -28,14 +28,8 @@ func (v *View) MayProvision(account iam.AccountID, provider string) bool {
 // user of another provider, or one whom an externalId matches.
 func (v *View) NamesToMatch(u *iam.User) (ids []string) {
 	names := u.ClaimedNames()
-	if len(names) == 0 || v.SCIMProvider(u.Account) != u.Person.Provider {
+	if len(names) == 0 || v.SCIMProvider(u.Account) != u.Person.Provider || len(v.MatchedByID(u)) > 0 {
 		return nil
-	}
-	isProvisionedFor := func(other *iam.User) bool { return other.SCIM.Pushed() && u.Represents(other) }
-	for _, id := range u.ExternalIDs() {
-		if slices.ContainsFunc(v.UsersKnownAs(u.Account, id), isProvisionedFor) {
-			return nil
-		}
 	}
 	for _, name := range names {
 		ids = append(ids, iam.IdentifierOfUserName(name))
@@ -43,7 +37,7 @@ func (v *View) NamesToMatch(u *iam.User) (ids []string) {
 	return ids
 }
 
-// ProvisionedByName returns the provisioned users that have one of the [View.NamesToMatch].
+// ProvisionedByName returns the provisioned users that have one of the [View.NamesToMatch], and that [View.MayMatch].
 func (v *View) ProvisionedByName(u *iam.User) (all []*iam.User) {
 	for _, id := range v.NamesToMatch(u) {
 		for _, other := range v.UsersKnownAs(u.Account, id) {
@@ -52,10 +46,14 @@ func (v *View) ProvisionedByName(u *iam.User) (all []*iam.User) {
 			}
 		}
 	}
-	return all
+	if len(all) == 0 || v.Level() < iam.MatchLevel {
+		return all
+	}
+	person := append(v.UsersOfPerson(u), u)
+	return slices.DeleteFunc(all, func(provisioned *iam.User) bool { return !v.MayMatch(person, provisioned) })
 }
 
-// SSOUsersByName is the reverse of [View.ProvisionedByName]. The provisioned user need not be stored.
+// SSOUsersByName returns the SSO users that have a provisioned user's name among their [View.NamesToMatch]. That user need not be stored.
 func (v *View) SSOUsersByName(u *iam.User) []*iam.User {
 	if !u.SCIM.Pushed() {
 		return nil

@@ -71,7 +71,7 @@ func BenchmarkChanges(b *testing.B) {
 			return iam.AddUserToGroup{User: ref(iam.KindUser, fmt.Sprint("p", i+500*level)), Group: ref(iam.KindGroup, "leave")}
 		})
 		if level == 0 {
-			measure("raise", 1, func(int) iam.Command { return iam.RaiseLevel{Level: iam.PersonLevel} })
+			measure("raise", 1, func(int) iam.Command { return iam.RaiseLevel{Level: iam.MatchLevel} })
 		}
 	}
 }

@@ -22,11 +22,12 @@ type world struct {
 	tokens      map[signIn]token
 	disabled    map[signIn]bool
 	mappings    map[iam.GroupMapping]bool
-	provisioned map[string]provisioning // by user
-	provisioner string                  // the provider of the user scim
-	entries     map[string]string       // the person, by LDAP user
-	members     map[[2]string]bool      // a provisioned or LDAP user and its group
-	marked      map[string]bool         // the groups and users that have their marker
+	provisioned map[string]provisioning   // by user
+	provisioner string                    // the provider of the user scim
+	matches     map[human]map[string]bool // the provisioned users that have matched by name; false: cleared
+	entries     map[string]string         // the person, by LDAP user
+	members     map[[2]string]bool        // a provisioned or LDAP user and its group
+	marked      map[string]bool           // the groups and users that have their marker
 	credentials map[iam.AccessKeyID]owner
 	cache       map[iam.AccessKeyID]*authz.Identity
 }
@@ -81,8 +82,13 @@ func (w *world) signIn(t *rapid.T) {
 	key := iam.AccessKeyID(fmt.Sprint("SKEY", w.index))
 	w.credentials[key] = owner{signIn: in}
 	role, id, _ := u.SignInRole()
+	keep := iam.KeepPerson{User: u}
+	if w.remembers() {
+		keep.Names = []string{claims.name}
+		w.matchToken(in.human(), claims.name)
+	}
 	w.do(iam.Batch{Commands: []iam.Command{
-		iam.KeepPerson{User: u},
+		keep,
 		iam.CreateSession{Session: iam.Session{
 			Key: key, Secret: iam.Sealed("x"), Kind: iam.SessionRole, Parent: role, ParentID: id, Name: "s", Expires: 1 << 50,
 			Tags: []iam.Tag{u.Tags[0], released.SignInUserTag(u.Name)}, SourceIdentity: u.Tags[1].Value,
@@ -102,8 +108,14 @@ func (w *world) pickSSOUser(t *rapid.T) (signIn, iam.Ref) {
 
 func (w *world) deleteSSOUser(t *rapid.T) {
 	in, user := w.pickSSOUser(t)
+	if slices.Contains(slices.Collect(maps.Values(w.matches[in.human()])), false) {
+		return // only the users that existed then record that a match was cleared
+	}
 	delete(w.tokens, in)
 	delete(w.disabled, in)
+	if len(w.namesOf(in.human())) == 0 {
+		delete(w.matches, in.human())
+	}
 	maps.DeleteFunc(w.credentials, func(_ iam.AccessKeyID, of owner) bool { return of.signIn == in })
 	w.do(iam.DeleteUser{User: user, Cascade: true})
 }
@@ -128,7 +140,11 @@ func (w *world) toggleMapping(t *rapid.T) {
 func (w *world) provision(t *rapid.T) {
 	name := pick(t, scimUsers...)
 	p := provisioning{pick(t, "ann", "bob", "nickname", "nickname"), pick(t, names...)}
+	isChanged := w.provisioned[name] != p
 	w.provisioned[name] = p
+	if isChanged {
+		w.matchStored(name)
+	}
 	w.do(iam.Provision{On: ref(iam.KindUser, name), SCIM: &iam.SCIM{Name: p.userName, ExternalID: "oid-" + p.person}})
 }
 
@@ -138,6 +154,7 @@ func (w *world) replaceSCIMUser(t *rapid.T) {
 	w.do(iam.DeleteUser{User: ref(iam.KindUser, iam.SCIMUser)})
 	w.createUser(iam.SCIMUser, nil)
 	w.do(iam.Provision{On: ref(iam.KindUser, iam.SCIMUser), SCIM: &iam.SCIM{Token: []byte("hash")}, Provider: w.provisioner})
+	w.matchStored(scimUsers...)
 }
 
 // toggleEntry signs a person in under an LDAP name, or deletes the user with that name.
@@ -183,6 +200,9 @@ func (w *world) mark(t *rapid.T) {
 // renameTwice checks the decisions while a holder has another name.
 func (w *world) renameTwice(t *rapid.T) {
 	holder := pick(t, ref(iam.KindUser, pick(t, scimUsers...)), pickGroup(t))
+	if holder.Kind == iam.KindUser {
+		w.matchStored(holder.Name)
+	}
 	for _, names := range [][2]string{{holder.Name, "other"}, {"other", holder.Name}} {
 		if holder.Kind == iam.KindUser {
 			w.do(iam.UpdateUser{User: ref(holder.Kind, names[0]), NewName: names[1]})
@@ -255,6 +275,9 @@ func (w *world) expectOfSignIn(want *expectation, in signIn) {
 	if len(byID) == 0 {
 		byID = byName
 	}
+	if w.remembers() && !w.isMatchedByID(in.human()) {
+		byID = w.matchedUsers(in.human())
+	}
 	for _, user := range byID {
 		w.addUser(want.denies, user)
 	}
@@ -299,7 +322,7 @@ func newWorld(t *rapid.T, level uint16) *world {
 	w := &world{
 		store: newStore(t, level), tokens: map[signIn]token{}, disabled: map[signIn]bool{}, mappings: map[iam.GroupMapping]bool{},
 		provisioned: map[string]provisioning{}, entries: map[string]string{}, members: map[[2]string]bool{}, marked: map[string]bool{},
-		credentials: map[iam.AccessKeyID]owner{}, cache: map[iam.AccessKeyID]*authz.Identity{},
+		credentials: map[iam.AccessKeyID]owner{}, cache: map[iam.AccessKeyID]*authz.Identity{}, matches: map[human]map[string]bool{},
 	}
 	for _, in := range []iam.AccountID{account, tenant} {
 		var all []iam.SSOMapping
@@ -325,7 +348,7 @@ func newWorld(t *rapid.T, level uint16) *world {
 // TestDeniesFollowThePersonAndAllowsDoNot applies commands. Package revocationtest has the same test with sign-ins through the API.
 func TestDeniesFollowThePersonAndAllowsDoNot(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := newWorld(t, pick[uint16](t, iam.PersonLevel-1, iam.PersonLevel))
+		w := newWorld(t, pick[uint16](t, iam.PersonLevel-1, iam.PersonLevel, iam.MatchLevel))
 		for range 25 {
 			pick(t, w.signIn, w.toggleMapping, w.provision, w.toggleEntry, w.toggleMember, w.mark)(t)
 		}
@@ -335,6 +358,7 @@ func TestDeniesFollowThePersonAndAllowsDoNot(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"sign in": w.signIn, "delete": w.deleteSSOUser, "disable": w.toggleStatus, "map": w.toggleMapping, "provision": w.provision,
 			"provider": w.replaceSCIMUser, "LDAP": w.toggleEntry, "join": w.toggleMember, "attach": w.mark, "rename": w.renameTwice, "": w.check,
+			"raise": w.raise, "unmatch": w.unmatch, "deprovision": w.deprovision,
 		})
 	})
 }
