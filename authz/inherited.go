@@ -56,8 +56,10 @@ func (r *resolver) inherit(u *iam.User) (all []InheritedPolicy) {
 		add(iam.KindUser, name, r.policies(nil, nil, other.Inline))
 		if u.Role != "" { // the attachments of an LDAP user are a copy of the directory's, which an earlier name no longer follows
 			add(iam.KindUser, name, r.policies(other.Attached, other.AttachedUntil, nil))
-			r.Principal.Provisioned += ARNList(other.ARN()) + " "
+		} else {
+			r.Principal.Provisioned = r.Principal.Provisioned.with(signInARN(other))
 		}
+		r.Principal.Provisioned = r.Principal.Provisioned.with(other.ARN())
 	}
 	slices.Sort(groups)
 	for _, name := range slices.Compact(groups) {
@@ -66,19 +68,47 @@ func (r *resolver) inherit(u *iam.User) (all []InheritedPolicy) {
 	return all
 }
 
+// signInARN returns the ARN of an LDAP user's sessions.
+func signInARN(u *iam.User) iam.ARN { return stsARN(u.Account, "federated-user/"+u.Name) }
+
+// boundaryOf returns the permissions boundary of a user. An LDAP user without one gets that of the entry's newest other user that has
+// one. [resolver.inherit] notes these records.
+func (r *resolver) boundaryOf(u *iam.User) iam.ARN {
+	if u.Boundary != "" {
+		return u.Boundary
+	}
+	newest := u
+	for _, name := range u.DenyUsers {
+		if other, ok := r.view.User(u.Account, name); ok && other.Boundary != "" && (newest == u || other.Created > newest.Created) {
+			newest = other
+		}
+	}
+	return newest.Boundary
+}
+
 // mayDeny is false only for a document without a Deny. JSON can escape letters.
 func mayDeny(document string) bool {
 	return strings.Contains(document, "Deny") || strings.Contains(document, `\u`)
 }
 
-// ARNList has ARNs, each followed by a space. Unlike a slice, it keeps a [Principal] comparable.
+// ARNList has ARNs, each followed by a line break, because LDAP names can have spaces. Unlike a slice, it keeps a [Principal] comparable.
 type ARNList string
+
+func (l ARNList) with(arn iam.ARN) ARNList { return l + ARNList(arn) + "\n" }
+
+// All returns the ARNs.
+func (l ARNList) All() (all []iam.ARN) {
+	for line := range strings.Lines(string(l)) {
+		all = append(all, iam.ARN(strings.TrimSuffix(line, "\n")))
+	}
+	return all
+}
 
 // ContainsFunc reports whether an ARN matches.
 func (l ARNList) ContainsFunc(matches func(iam.ARN) bool) bool {
 	for rest := string(l); rest != ""; {
 		var arn string
-		arn, rest, _ = strings.Cut(rest, " ")
+		arn, rest, _ = strings.Cut(rest, "\n")
 		if matches(iam.ARN(arn)) {
 			return true
 		}

@@ -49,7 +49,7 @@ type Principal struct {
 	UserARN iam.ARN
 	// SignInARN is the other ARN of an LDAP user: for a key that of the sessions, and for a session that of the user. Only a Deny matches it.
 	SignInARN iam.ARN
-	// Provisioned are the provisioned users of an SSO user. Only a Deny matches them.
+	// Provisioned are the provisioned users of an SSO user, or both ARNs of each other user of an LDAP entry. Only a Deny matches them.
 	Provisioned ARNList
 	// Canonical is the account's canonical user id in S3, empty if it has none.
 	Canonical string
