@@ -15,9 +15,16 @@ const (
 	leadershipEvery = 2 * time.Second
 )
 
-// settleLoop calls settle when this node becomes the leader, and then periodically while it leads.
-func settleLoop(ctx context.Context, ticks <-chan time.Time, leads func() bool, settle func(context.Context) error, log *slog.Logger) {
-	whileLeading(ctx, ticks, leads, settleEvery, func() {
+// settleLoop calls settle when this node becomes the leader, and then periodically while it leads. A rise of the feature level can link
+// disabled users with others, so it starts a round too.
+func settleLoop(ctx context.Context, ticks <-chan time.Time, leads func() bool, level func() uint16, settle func(context.Context) error, log *slog.Logger) {
+	current := level()
+	leadsAtSameLevel := func() bool {
+		before := current
+		current = level()
+		return leads() && current == before
+	}
+	whileLeading(ctx, ticks, leadsAtSameLevel, settleEvery, func() {
 		if err := settle(ctx); err != nil && ctx.Err() == nil {
 			log.Warn("follow-up steps of earlier changes failed", "error", err)
 		}
