@@ -54,6 +54,8 @@ var isolationSamples = map[string]struct{ target, body string }{
 	"POST /v1/history/forget":                {"", `{"of":"user/gone"}`},
 	"POST /v1/replay":                        {"", `{"changes":[{"action":"DetachUserPolicy","parameters":{"UserName":"target","PolicyArn":"` + targetPolicy + `"}}]}`},
 
+	"DELETE /v1/users/{name}/scim-matches/{provisioned}": {"/v1/users/target-matched/scim-matches/target-sso", ""},
+
 	"MinIO DELETE remove-canned-policy":    {"?name=target-spare", ""},
 	"MinIO POST idp/builtin/policy/attach": {"", `{"policies":["target-spare"],"user":"target"}`},
 	"MinIO PUT set-user-or-group-policy":   {"?userOrGroup=target&isGroup=true&policyName=target-spare", ""},

@@ -177,6 +177,11 @@ func (s *tenantStore) addTenant(id, name string) (names recordNames, callers []c
 	scimToken = s.mustJSON(s.root, "POST", "/v1/scim/token", "")["token"].(string)
 	provider := &pushed{s.world, scimToken}
 	scimUser := provider.push(name+"-sso", name)
+	role, _ := s.store.View().Role(iam.AccountID(id), "sso")
+	s.propose(iam.KeepPerson{User: iam.User{
+		Account: role.Account, Name: name + "-matched", Path: "/oidc/", ID: role.ID + ":matched", Role: role.ARN(),
+		Person: iam.Person{Provider: "idp.example.com", Subject: name + "-matched"}, Matches: []iam.UniqueID{iam.UniqueID(scimUser)},
+	}})
 	names = recordNames{
 		"000000000000":         id,
 		"ACCOUNTNAME":          name + "-account",

@@ -58,6 +58,8 @@ var notPlayed = map[string]string{
 	"POST /v1/access-keys/{key}/quarantine": "the random sequences of test/revocationtest call and undo it",
 	"POST /v1/accounts/{account}/root-key":  "it changes only the keys of a root user; test/revocationtest tests who can call it",
 
+	"DELETE /v1/users/{name}/scim-matches/{provisioned}": "it needs a match by name; test/revocationtest tests who can call it, and undoes it",
+
 	"POST /v1/identity-providers/ldap/check":  "it only copies what the directory reports; test/revocationtest tests it with accidents",
 	"POST /v1/identity-providers/ldap/relink": "it needs a reloaded directory; test/revocationtest tests who can call it, and undoes it",
 

@@ -122,6 +122,8 @@ var v1Matrix = matrixOf(map[string][3]string{
 	"GET /v1/account":                          {"/v1/account", "", "*"},
 	"POST /v1/cluster/leave":                   {"/v1/cluster/leave", `{}`, "*"},
 
+	"DELETE /v1/users/{name}/scim-matches/{provisioned}": {"/v1/users/target/scim-matches/target-sso", "", targetUser},
+
 	"GET /v1/identity-providers":                       {"/v1/identity-providers", "", "*"},
 	"POST /v1/identity-providers/{provider}/allow":     {"/v1/identity-providers/" + url.PathEscape(targetProvider) + "/allow", "", targetProvider},
 	"PUT /v1/identity-providers/{provider}/sign-in":    {"/v1/identity-providers/" + url.PathEscape(targetProvider) + "/sign-in", `{"client_id":"app","addresses":["https://store.example.com/console/"]}`, targetProvider},

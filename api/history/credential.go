@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/subtle"
 	"fmt"
+	"slices"
 
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/iam"
@@ -211,7 +212,7 @@ func (u *undoer) hasDeprovisionedOwner(k *iam.AccessKey) bool {
 	if owner == nil || owner.Role == "" {
 		return false
 	}
-	return entity.DeprovisionedAt(u.View, sa.Account, append(owner.ExternalIDs(), u.View.NamesToMatch(owner)...)...) > owner.SignedIn
+	return entity.DeprovisionedAt(u.View, sa.Account, slices.Concat(owner.ExternalIDs(), owner.MatchIdentifiers(), u.View.NamesToMatch(owner))...) > owner.SignedIn
 }
 
 // disableKey plans a disabled copy of a key and of its service account, and returns the kind of key for a message.

@@ -24,7 +24,7 @@ func (d departures) addFrom(e *iam.HistoryEntry, r *iam.Changed) {
 	if !settle.HasDeparted(r.Is.User) || settle.HasDeparted(r.Was.User) {
 		return
 	}
-	for _, id := range append(r.Is.User.Identifiers(), iam.IdentifierOfUserName(r.Is.User.SCIM.Name)) {
+	for _, id := range append(r.Is.User.Identifiers(), iam.IdentifierOfMatch(r.Is.User.ID), iam.IdentifierOfUserName(r.Is.User.SCIM.Name)) {
 		d[id] = append(d[id], departure{r.Is.User, idOf(e)})
 	}
 }
@@ -42,9 +42,16 @@ func (d departures) findChange(v *state.View, u *iam.User) string {
 			}
 		}
 	}
-	for _, id := range v.NamesToMatch(u) {
+	for _, id := range u.MatchIdentifiers() {
 		if len(d[id]) > 0 {
 			return d[id][0].change
+		}
+	}
+	for _, id := range v.NamesToMatch(u) {
+		for _, x := range d[id] {
+			if _, exists := v.ProvisionedUser(u.Account, x.user.ID); !exists || v.Level() < iam.MatchLevel { // no stored match shows it
+				return x.change
+			}
 		}
 	}
 	return ""

@@ -164,6 +164,7 @@ var aspectNames = map[effect.Aspect]string{
 	effect.Member: "group", effect.Boundary: "permissions boundary", effect.Role: "role", effect.Trust: "trust policy", effect.Document: "default version",
 	effect.Version: "version", effect.Tag: "tag", effect.SSOMapping: "SSO mapping",
 	effect.Request: "approvers", effect.SCIMAttributes: "identity provider's data", effect.SCIMToken: "SCIM token",
+	effect.Unmatched: "cleared SCIM match",
 }
 
 // documentKinds maps the aspects that are policy documents to their kinds.

@@ -100,7 +100,13 @@ func Get(c *call.Call) (*v1.SCIM, error) {
 	if entity.IsSCIMUnmatched(c.View, c.Caller.Account) {
 		c.Warnings = append(c.Warnings, health.SCIMUnmatched.Title+". "+health.SCIMUnmatched.Remedy)
 	}
-	return describeToken(c), nil
+	answer := describeToken(c)
+	if c.Form[v1.ShowSCIM.Name] != "" {
+		for u := range provisionedUsers(c) {
+			answer.Matches = append(answer.Matches, listMatches(c.View, u)...)
+		}
+	}
+	return answer, nil
 }
 
 func describeToken(c *call.Call) *v1.SCIM {

@@ -123,8 +123,8 @@ var exceptions = []exception{
 	{"SSO", `.*, (user .*|bucket for the own ARN), all: rejected .*`, "The store rejects policies and a boundary on an SSO user"},
 	{"LDAP,renamed LDAP", `.*, user attached, all: rejected .*`, "rejects attaching a managed policy to an LDAP user"},
 
-	{"renamed LDAP,SCIM with SSO", `.*, (user boundary|bucket condition on the ARN), .*: no effect`, "boundary and tags do not apply to the person's other users"},
-	{"renamed LDAP", `Deny, bucket for the own ARN, session: no effect`, "Neither does a Deny on the user's ARN"},
+	{"SCIM with SSO", `.*, user boundary, .*: no effect`, "permissions boundary does not apply to the person's SSO users"},
+	{"renamed LDAP,SCIM with SSO", `.*, bucket condition on the ARN, .*: no effect`, "or a condition on its ARN"},
 	{"LDAP,renamed LDAP", `.*, group condition on a user's tag, session: no effect`, "do not set `aws:PrincipalTag`"},
 	{"SSO,SCIM with SSO", `.*, group condition on a user's tag, .*: no effect`, "do not set `aws:PrincipalTag`"},
 	{"local,SCIM,tenant,LDAP", `.*, bucket condition on the ARN, federation token: no effect`, "is the ARN of the role or of the federated user"},

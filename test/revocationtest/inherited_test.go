@@ -99,7 +99,8 @@ var inheritanceRules = []struct {
 		m.patch(path, `"active":false,"userName":"gone@x"`)
 		m.wantReads(false, all...)
 		m.wantError(m.present("sso", earlier), "Sign in again")
-		m.wantReads(true, m.equippedAs("1", named("email", "ann@x"))...)
+		m.wantError(m.presentAs("1", named("email", "ann@x")), "has matched you by name")
+		m.wantReads(true, m.equippedAs("successor", named("email", "ann@x"))...)
 		m.wantReads(false, all...)
 	}},
 	{"and a deletion, which frees the name", func(m *mapped) {
@@ -130,12 +131,12 @@ var inheritanceRules = []struct {
 		m.deactivate(m.provision("cy@x", "2"))
 		m.wantError(m.presentAs("2", named("email", "bob@x")), "has disabled the user")
 	}},
-	{"a token replaces an outdated name, and one without a name does not", func(m *mapped) {
+	{"a leaver signs in neither with another name nor without one", func(m *mapped) {
 		m.trustClients("sso", `"app","console"`)
 		m.equippedAs("1", named("preferred_username", "ann@x"))
 		m.deactivate(m.provision("ann@x", "nickname"))
 		m.wantError(m.presentAs("1", groupsClaim("readers")+`,"aud":"app"`), "is deactivated")
-		m.wantReads(true, m.equippedAs("1", named("preferred_username", "anne@x"))...)
+		m.wantError(m.presentAs("1", named("preferred_username", "anne@x")), "scim unmatch")
 	}},
 	{"no name is compared if externalId matches", func(m *mapped) {
 		m.provision("anne@x", "1")

@@ -63,6 +63,12 @@ func TestLDAPUsers(t *testing.T) {
 		"end when their name is reused":          endWhenTheirNameIsReused,
 		"are disabled under all their names":     areDisabledUnderAllTheirNames,
 		"are signed out beside a local namesake": areSignedOutBesideALocalNamesake,
+		"are restricted under a taken name":      areRestrictedUnderATakenName,
+		"get nothing under a taken name":         getNothingUnderATakenName,
+		"lose a session that lacks their user":   loseASessionThatLacksTheirUser,
+		"cannot lift a Deny under a taken name":  cannotLiftADenyUnderATakenName,
+		"are denied by the ARNs of all names":    areDeniedByTheARNsOfAllNames,
+		"inherit the newest boundary":            inheritTheNewestBoundary,
 	} {
 		t.Run(name, func(t *testing.T) {
 			defer func(outer testing.TB) { s.t = outer }(s.t)
