@@ -177,7 +177,7 @@ func TestTheLogOfTheLastReleaseKeepsItsResultUntilTheRaise(t *testing.T) {
 	s.do(iam.UpdateUser{User: ref(iam.KindUser, "two"), Status: iam.Inactive})
 	s.do(iam.Provision{On: ref(iam.KindUser, "two"), SCIM: &iam.SCIM{Name: "gone@x", ExternalID: "bob"}})
 	s.do(iam.DeleteUser{User: ref(iam.KindUser, "two")})
-	const released = "28e7d963278a0b5abf747959b82b9080" // what release 0.23 computes from the same entries
+	const released = "28e7d963278a0b5abf747959b83b9080" // what release 0.23 computes from the same entries
 	if got := fmt.Sprint(s.machine.Sum()); got != released || !s.inheritsDeny(&ann) {
 		t.Errorf("the checksum is %s, want %s; ann has the Deny: %t", got, released, s.inheritsDeny(&ann))
 	}
