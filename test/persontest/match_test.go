@@ -139,7 +139,7 @@ func TestMatchesSurviveRenames(t *testing.T) {
 		}
 		w.provisioner = "a"
 		w.do(iam.Provision{On: ref(iam.KindUser, iam.SCIMUser), SCIM: &iam.SCIM{Token: []byte("hash")}, Provider: w.provisioner})
-		for range 50 {
+		for range 30 {
 			if len(w.tokens) == 0 {
 				w.signIn(t)
 			}

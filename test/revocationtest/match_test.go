@@ -121,7 +121,7 @@ var matchRules = map[string]func(m *mapped){
 		m.deactivate(path)
 		operator := m.createUser("operator", reader)
 		allowExcept := func(action, resource string) {
-			m.query(m.admin, "PutUserPolicy", "UserName", "operator", "PolicyName", "more", "PolicyDocument",
+			m.query(m.admin, "PutUserPolicy", "UserName", "operator"+string(m.id), "PolicyName", "more", "PolicyDocument",
 				policyOf(`{"Effect":"Allow","Action":"*","Resource":"*"}`, fmt.Sprintf(`{"Effect":"Deny","Action":%q,"Resource":%q}`, action, resource)))
 		}
 		for _, action := range []string{"iam:RemoveUserFromGroup", "iam:DetachUserPolicy", "iam:DeleteUserPolicy", "s3:PutBucketPolicy"} {
