@@ -49,7 +49,8 @@ func (d departures) findChange(v *state.View, u *iam.User) string {
 	}
 	for _, id := range v.NamesToMatch(u) {
 		for _, x := range d[id] {
-			if _, exists := v.ProvisionedUser(u.Account, x.user.ID); !exists || v.Level() < iam.MatchLevel { // no stored match shows it
+			_, exists := v.ProvisionedUser(u.Account, x.user.ID) // the match of a deleted user may be gone
+			if !exists || v.Level() < iam.MatchLevel {           // Until the floor is 21: no match is stored.
 				return x.change
 			}
 		}

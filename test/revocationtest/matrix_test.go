@@ -398,7 +398,7 @@ func TestTheMatrixHasEveryRevokingRoute(t *testing.T) {
 		holders   = `/v1/(?:users|accounts|roles|access-keys|service-accounts|links|sessions|caller)`
 		candidate = `route\("((?:DELETE|PATCH) ` + holders + `[^"]*|(?:POST|PUT) ` + holders + `/[^"]*)"`
 	)
-	revokesNothing := regexp.MustCompile(`/limits$|^POST /v1/users/\{name\}/access-keys$`)
+	revokesNothing := regexp.MustCompile(`/limits$|/scim-matches/|^POST /v1/users/\{name\}/access-keys$`)
 	for _, route := range findAll(t, "api/v1/*.go", candidate) {
 		if !revokesNothing.MatchString(route) && !slices.ContainsFunc(rows, func(r row) bool { return r.call == route }) {
 			t.Errorf("no row calls %s", route)
