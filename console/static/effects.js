@@ -188,6 +188,7 @@ const wordings = {
   tag: byChange("set tag NAME of SUBJECT", "removed tag NAME of SUBJECT"),
   "SSO mapping": byChange("added the SSO mapping NAME to SUBJECT", "removed the SSO mapping NAME from SUBJECT"),
   approvers: ({ of, name }) => `set the approvers for ${recordName(of)}${name ? "/" + name : ""}`,
+  "cleared SCIM match": byChange("changed the SCIM matches of SUBJECT", "changed the SCIM matches of SUBJECT"),
   "SCIM token": byChange("created the SCIM token of SUBJECT", "deleted the SCIM token of SUBJECT"),
   ...credentialWordings("access key", "deleted"),
   ...credentialWordings("service account", "deleted"),

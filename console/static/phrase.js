@@ -42,6 +42,7 @@ const purposes = {
   "DELETE /v1/identity-providers/{provider}/sign-in": "disabled sign-in with an identity provider",
   "POST /v1/scim/token": "created a SCIM token",
   "DELETE /v1/scim/token": "deleted the SCIM token",
+  "DELETE /v1/users/{name}/scim-matches/{provisioned}": "removed a SCIM match",
   "DELETE /v1/shared-buckets": "restricted the buckets without an owner to the operator",
   "DELETE /v1/cluster/recovery": "finished the recovery",
   "POST /v1/cluster/rotate": "re-encrypted all secrets",
