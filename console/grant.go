@@ -10,8 +10,11 @@ import (
 	"github.com/doorward/doorward/authz/policy"
 )
 
-// writeGrant responds with the policy that grants access to a bucket, for the console's forms. It reads nothing from
-// the store, so it needs no authentication.
+// placeholder stands for all buckets while a policy is written, because a grant takes the name of its bucket literally.
+const placeholder = "all-buckets"
+
+// writeGrant responds with the policy that grants access to a bucket or to all buckets, for the console's forms. It reads
+// nothing from the store, so it needs no authentication.
 func writeGrant(w http.ResponseWriter, given url.Values) {
 	answer := struct {
 		Accesses []policy.Access       `json:"accesses"` // the available access levels
@@ -21,13 +24,20 @@ func writeGrant(w http.ResponseWriter, given url.Values) {
 		Inline   []policy.InlinePolicy `json:"inline,omitempty"` // the same grant as inline policies, for users, groups and roles
 	}{Accesses: policy.Accesses}
 	access := strings.FieldsFunc(given.Get("access"), func(r rune) bool { return r == ',' })
-	g, err := policy.NewGrant(given.Get("bucket"), given.Get("prefix"), access)
+	bucket, hasAllBuckets := given.Get("bucket"), given.Has("all_buckets")
+	if hasAllBuckets {
+		bucket = placeholder
+	}
+	g, err := policy.NewGrant(bucket, given.Get("prefix"), access)
 	if expires := given.Get("expires"); err == nil && expires != "" {
 		g.Expires, err = parseExpiration(expires)
 	}
-	if err != nil {
+	switch {
+	case err != nil:
 		answer.Problem = err.Error()
-	} else {
+	case hasAllBuckets:
+		answer.Document = strings.ReplaceAll(g.Document(), `"arn:aws:s3:::`+placeholder, `"arn:aws:s3:::*`)
+	default:
 		answer.Path, answer.Document, answer.Inline = g.Path(), g.Document(), g.Inline()
 	}
 	writeJSON(w, answer)

@@ -41,6 +41,10 @@ func TestFormsGetThePolicyOfAGrant(t *testing.T) {
 	}
 	ask("bucket=*&access=read")
 	if !strings.Contains(answer.Problem, "cannot be the name of a bucket") || len(answer.Accesses) != len(policy.Accesses) {
+		t.Errorf("a bucket named *: %+v", answer)
+	}
+	ask("all_buckets=true&access=read")
+	if !strings.Contains(answer.Document, `"arn:aws:s3:::*/*"`) || strings.Contains(answer.Document, placeholder) || strings.Contains(answer.Document, "s3:PutObject") {
 		t.Errorf("all buckets: %+v", answer)
 	}
 }

@@ -48,8 +48,8 @@ func (c *Request) checkKeyMaxAge(after *state.View) ([]authz.Record, error) {
 		return why, nil
 	}
 	return nil, iam.Errorf(iam.UnmodifiableEntity,
-		"This would leave the account without an administrator: with a key_max_age of %d seconds, none has a working access key. Choose a higher age, or create a new access key for an administrator first.",
-		after.Settings().KeyMaxAge).WithReason(iam.ReasonLastAdministrator)
+		"This would leave the account without an administrator: with this maximum key age, none has a working access key. Choose a higher age, or create a new access key for an administrator first.",
+	).WithReason(iam.ReasonLastAdministrator)
 }
 
 // findAdministrator returns the records of any administrator of the caller's own account, or nil if there is none.

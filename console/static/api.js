@@ -25,6 +25,9 @@ export const may = (action) => !!who?.permissions.includes(action);
 // might reports the same of an action on some things at least.
 export const might = (action) => may(action) || !!who?.partial?.includes(action);
 
+// isCaller reports whether a user of the current account is the one who is signed in.
+export const isCaller = (name) => !who.session.account && who.user?.toLowerCase() === name.toLowerCase();
+
 // onEnd is asked for new credentials when a session has ended, with the reason why there are none; main.js sets it.
 let renew;
 export const onEnd = (ask) => { renew = ask; };
@@ -37,6 +40,12 @@ export const nobody = {};
 
 const unreachable = () => new Refusal("Unreachable", "The server is not responding. Check that it is running and reachable, then try again.");
 
+// markUnknown marks the error of a change that may have taken effect, because the store has not said that it failed.
+function markUnknown(error, { changes, isDryRun }) {
+  if (!changes || isDryRun) return error;
+  return Object.assign(error, { isUnknown: true, message: `${error.message} The change may have been saved.` });
+}
+
 async function send(by, request, headers) {
   const proof = by.key && await sign(by, { ...request, host: location.host }, now());
   try {
@@ -44,9 +53,9 @@ async function send(by, request, headers) {
       method: request.method, body: request.body || undefined, headers: { ...headers, ...proof },
       credentials: "omit", cache: "no-store", redirect: "error",
     });
-    return { ok: response.ok, headers: response.headers, text: await response.text() };
+    return { ok: response.ok, status: response.status, headers: response.headers, text: await response.text() };
   } catch {
-    throw unreachable();
+    throw markUnknown(unreachable(), request);
   }
 }
 
@@ -87,6 +96,7 @@ async function ask(request, headers, read, by, seen) {
     error.parameter = response.headers.get("X-Doorward-Parameter");
     error.position = response.headers.get("X-Doorward-Position")?.split(":").map(Number);
     if (by && error.code === "SignatureDoesNotMatch") error.message = "The secret key is wrong.";
+    if (response.ok || response.status >= 500 && !response.headers.has("Retry-After")) markUnknown(error, request);
     if (!by && await renewed(error)) return ask(request, headers, read, by, seen);
     throw error;
   }
@@ -171,6 +181,7 @@ export function v1(method, path, { parameters = {}, body, by, seen } = {}) {
   const request = {
     service: "iam", method, path: "/v1/" + path.map(segment).join("/"), query: encode(parameters), body: body && JSON.stringify(body),
     changes: method !== "GET" && !["explain", "check", "preview", "replay", "start", "finish"].includes(path.at(-1)), // which only ask
+    isDryRun: parameters.dry_run || body?.dry_run,
   };
   return call(request, body && { "content-type": "application/json" }, readJSON, by, seen);
 }

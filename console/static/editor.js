@@ -37,16 +37,44 @@ export function editor(kind, text, { replaces, templates, replay, ...attributes 
   area.addEventListener("input", changed);
   area.addEventListener("scroll", () => { lines.scrollTop = colors.scrollTop = area.scrollTop; colors.scrollLeft = area.scrollLeft; });
   changed();
-  return [templates && choice(templates, (document) => { area.value = document; changed(); }),
+  return [templates && choice(templates, area),
     element("div", { class: "editor" }, colors, lines, area, completion(area), remarks), replay && verdicts];
 }
 
-const choice = (templates, use) => element("select", { "aria-label": "Template", onchange: (event) => event.target.value && use(event.target.value) },
-  element("option", { value: "" }, "Choose a template…"), Object.entries(templates).map(([name, document]) => element("option", { value: document }, name)));
+// choice replaces the text by a template. A text that is no template becomes a further option, so that it is not lost.
+function choice(templates, area) {
+  const own = element("option", {}, "Your own text");
+  const onchange = () => {
+    if (!made.value) return;
+    const text = made.value;
+    if (!Object.values(templates).includes(area.value)) made.append(Object.assign(own, { value: area.value }));
+    area.focus();
+    area.select();
+    document.execCommand("insertText", false, text); // unlike an assignment, this can be undone with Ctrl+Z
+    made.focus();
+  };
+  const made = element("select", { "aria-label": "Template", onchange }, element("option", { value: "" }, "Choose a template…"),
+    Object.entries(templates).map(([name, text]) => element("option", { value: text }, name)));
+  return made;
+}
+
+// checkNames finds invalid JSON and misspelled S3 actions, for a caller who is not allowed to use the store's check.
+async function checkNames(document) {
+  let statements;
+  try {
+    statements = [JSON.parse(document).Statement].flat();
+  } catch {
+    return [element("p", { class: "problem" }, "The policy is not valid JSON.")];
+  }
+  const names = (await known()).map((word) => word.toLowerCase());
+  const isUnknown = (action) => /^s3:\w+$/i.test(action) && names.length > 0 && !names.includes(String(action).toLowerCase());
+  return statements.flatMap((one) => one?.Action ?? one?.NotAction ?? []).filter(isUnknown)
+    .map((action) => element("p", { class: "warning" }, `${action} is not a known action.`));
+}
 
 // check asks the store what it would say. Without an answer there is nothing to say.
-async function check(kind, document, replaces) {
-  if (!might("iam:SimulateCustomPolicy")) return [];
+export async function check(kind, document, replaces) {
+  if (!might("iam:SimulateCustomPolicy")) return checkNames(document);
   const { problem, warnings, change, size, max_size } = await v1("POST", ["policies", "check"], { body: { kind, document, replaces } }).catch(() => ({}));
   if (problem) return [element("p", { class: "problem" }, problem)];
   return [

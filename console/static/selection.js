@@ -1,5 +1,6 @@
 // Does something to many records of a list at once.
 
+import { ownAccessWarning } from "./components/ownaccess.js";
 import { replayOf } from "./components/replay.js";
 import { dialog } from "./form.js";
 import { button, element, listed, number, tell } from "./view.js";
@@ -51,8 +52,7 @@ const many = ({ verb, text, fields, danger, final, run, spares = () => false, la
   return dialog({
     title: `${verb}: ${total} selected`, fields, verb, danger, again, done: "Done.", typed: typed || final && records.length >= fewest && total,
     text: [some(records.map(name)), text, spared.length > 0 && `${number(spared.length)} more skipped, because ${reason}: ${some(spared.map(name))}.`,
-      records.some(last) && element("p", { class: "warning" }, "The selection includes your own permissions."),
-      change && replayOf(records.map(change)),
+      change ? replayOf(records.map(change)) : records.some(last) && ownAccessWarning(),
       final && save && element("div", { class: "buttons" }, button("Export the selection first", () => save(records)))].filter(Boolean),
     run: async (given, progress) => {
       const failed = new Map(), values = JSON.stringify({ ...given, typed: undefined });

@@ -47,25 +47,22 @@ func TestAnEndStaysUnlessSomebodyChangesIt(t *testing.T) {
 				b.press("Policy details")
 			}
 			// again gives the same once more, and returns how often the store names the end then.
-			again := func(change func()) int {
+			again := func(boxes ...string) int {
 				b.press(form.name)
-				b.check(form.choice)
-				b.press(form.verb)
-				b.see("An expiration is already set")
-				if day := b.run(`return top().querySelector("[name=expires]").value`); day != "2999-01-31" {
-					t.Errorf("the form shows the end %v", day)
+				b.see("Already added until January 31, 2999")
+				for _, box := range boxes {
+					b.check(box)
 				}
-				change()
 				b.press(form.verb)
-				b.gone("An expiration is already set")
+				b.gone("Already added")
 				return ends()
 			}
 			before := ends()
-			if now := again(func() {}); now != before {
-				t.Errorf("after the end was confirmed, the store names it %d times, before %d", now, before)
+			if now := again(form.choice); now != before {
+				t.Errorf("without a date, the store names the end %d times, before %d", now, before)
 			}
-			if now := again(func() { b.fill("Expires", "") }); now >= before {
-				t.Errorf("after the end was cleared, the store names it %d times, before %d", now, before)
+			if now := again(form.choice, "Remove existing expirations"); now >= before {
+				t.Errorf("after the end was removed, the store names it %d times, before %d", now, before)
 			}
 		})
 	}

@@ -94,7 +94,7 @@ func TestLDAPUsersRequestAccessAndHavePOSIXIDs(t *testing.T) {
 	b.check("readonly")
 	b.press("Attach")
 	b.press("Grant access")
-	b.see("The service accounts of alice now have access.")
+	b.see("The grant for the service accounts of alice is saved.")
 	s.has(t, "readonly", "ldap", "list")
 
 	s.doorward(t, "account", "create", "physics", "--id", "111111111111")

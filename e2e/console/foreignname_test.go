@@ -27,7 +27,7 @@ func TestAnLDAPUserWithASpaceGetsAGrant(t *testing.T) {
 	b.press("Grant access")
 	b.fill("Bucket", "photos")
 	b.press("Grant access")
-	b.see("now have access")
+	b.see("It does not apply to LDAP sign-ins.")
 	if got := s.doorward(t, "user", "show", "mary ann"); !strings.Contains(got, "photos") {
 		t.Errorf("the store has no grant: %s", got)
 	}

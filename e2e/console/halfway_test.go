@@ -78,8 +78,6 @@ func TestActionsEndWholeAtLimits(t *testing.T) {
 		b.press("Add a user")
 		b.fill("Name", "lena")
 		b.press("Add")
-		b.see("not responding")
-		b.press("Add")
 		b.revealed(s).doorward(t, "whoami")
 		b.press("I have saved it")
 	})
@@ -113,7 +111,7 @@ func TestActionsEndWholeAtLimits(t *testing.T) {
 		b.visit("#/review")
 		b.check("Select all")
 		b.press("Revoke")
-		b.see("The selection includes your own permissions.")
+		b.see("This changes your own access")
 		b.press("Revoke")
 		b.see("1 of 14 failed. nora: administrator") // she is the last administrator by then
 		if left := s.doorward(t, "review"); strings.Contains(left, "readonly") {

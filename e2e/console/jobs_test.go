@@ -209,8 +209,7 @@ func doJobs(t *testing.T, l look) {
 		b.press("Disable user")
 		b.see("console sign-in")
 		b.press("Disable")
-		b.see("mateo no longer has access.")
-		b.see("mateo is disabled.")
+		b.see("mateo is disabled. All requests are denied")
 		s.answers(t, http.StatusForbidden, as("mateo"), "GET", "/invoices/2026/summary.csv")
 	})
 }

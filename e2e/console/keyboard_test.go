@@ -87,7 +87,7 @@ func TestTheKeyboardAloneChangesEverything(t *testing.T) {
 	b.reach("Template")
 	b.key("ArrowDown", 40, "")
 	b.choose("Save")
-	b.see("It applies now")
+	b.see("The trust policy is saved.")
 	s.has(t, "000000000000:root", "role", "show", "deploy")
 
 	b.find("Access keys")

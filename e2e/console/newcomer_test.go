@@ -76,7 +76,7 @@ func TestANewcomerLooksAround(t *testing.T) {
 	b.see("This includes restoring deleted files")
 	b.review("grant")
 	b.press("Grant access")
-	b.see("alice now has access")
+	b.see("The grant for alice is saved.")
 	b.press("Sign out")
 	b.signIn("alice", password)
 	b.see("Hello, alice")

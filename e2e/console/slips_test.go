@@ -103,7 +103,7 @@ func TestFormGrantsNoMoreThanItShows(t *testing.T) {
 		b.press("Cancel")
 		b.run(`await visit("#/keys?search=bob")`)
 		b.run(`const real = fetch; window.fetch = async (path, request) => {
-			if (path !== "/v1/users/bob/access-keys") return real(path, request);
+			if (path !== "/v1/users/bob/access-keys" || request.method !== "POST") return real(path, request);
 			window.fetch = real;
 			throw new TypeError("Failed to fetch");
 		}`)
@@ -239,7 +239,7 @@ func TestNoChangeIsLost(t *testing.T) {
 		b.fill("Bucket", "photos")
 		b.check("Read and upload")
 		b.press("Grant access")
-		b.see("mine now has access.")
+		b.see("The grant for mine is saved.")
 		s.has(t, "grant-write@photos", "user", "show", "mine")
 		b.press("Undo")
 		b.see("Grant undone.")
@@ -278,7 +278,7 @@ func TestNoChangeIsLost(t *testing.T) {
 
 	b.part("a description is taken away", func(t *testing.T) {
 		b.run(`await visit("#/roles/backup")`)
-		b.press("Edit description")
+		b.press("Edit description and duration")
 		b.fill("Description", "")
 		b.press("Save")
 		b.see("Saved.")

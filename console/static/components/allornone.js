@@ -19,7 +19,10 @@ export async function allOrNone(items, { list, add, remove }) {
   const added = [];
   try {
     for (const item of ordered) {
-      await add(item);
+      await add(item).catch(async (/** @type {any} */ error) => {
+        const isSaved = error.isUnknown && isNew(item) && (await list().catch(() => [])).includes(item);
+        if (!isSaved) throw error;
+      });
       added.push(item);
     }
   } catch (/** @type {any} */ error) {
@@ -29,7 +32,8 @@ export async function allOrNone(items, { list, add, remove }) {
       if (!isRemoved) remaining.push(nameOf(item));
     }
     error.message = `${nameOf(ordered[added.length])}: ${error.message}`;
-    error.message += remaining.length ? ` Already saved: ${listed(remaining)}.` : " Nothing was changed.";
+    if (remaining.length) error.message += ` These may still be saved: ${listed(remaining)}.`;
+    else error.message += error.isUnknown ? " The others were not saved." : " Nothing was changed.";
     throw error;
   }
 }
@@ -44,6 +48,7 @@ export const whole = (name, rest, remove) => rest().catch(async (error) => {
   await remove(name).catch(() => {
     throw new Error(`${name} was created only in part, and could not be deleted. ${error.message}`);
   });
+  if (error.isUnknown) error.message += ` ${name} was deleted again.`;
   throw error;
 });
 
@@ -58,7 +63,10 @@ export async function inSteps(steps) {
     try {
       result = await run(result);
     } catch (/** @type {any} */ error) {
-      if (i > 0) error.message += ` Done: ${listed(names.slice(0, i))}. Not done: ${listed(names.slice(i))}.`;
+      const rest = names.slice(error.isUnknown ? i + 1 : i);
+      if (i > 0) error.message += ` Done: ${listed(names.slice(0, i))}.`;
+      if (error.isUnknown && names.length > 1) error.message += ` Unknown: ${names[i]}.`;
+      if (rest.length > 0 && rest.length < names.length) error.message += ` Not done: ${listed(rest)}.`;
       throw error;
     }
   }

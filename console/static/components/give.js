@@ -57,6 +57,28 @@ function describeMemberships({ who, groups, policies, expires, grant }) {
   return !grant && [strong(who), " will be added without access to any bucket."];
 }
 
+/**
+ * Rejects a control that would have no effect, because a new user gets no access to a bucket.
+ * @param {Record<string, any>} values
+ */
+function checkWithoutBucket({ access, more, prefix, days, groups, policies }) {
+  if (prefix.trim()) throw wrong("prefix", "Choose the bucket of this folder. A folder limits no group or policy.");
+  if (access !== levels[0][0] || more.length) throw wrong("bucket", "Choose the bucket for these permissions.");
+  if (days && !groups.length && !policies.length) {
+    throw wrong("days", "Choose a bucket, group or policy for this duration. The user and its key do not expire.");
+  }
+}
+
+/**
+ * Returns the end of a sentence about a grant, if the user cannot use the grant.
+ * @param {{kind: string, value: string}} principal
+ */
+async function describeObstacle({ kind, value }) {
+  const user = kind === "user" && might("iam:GetUser") ? await v1("GET", ["users", value]).catch(() => ({})) : {};
+  return (user.status === "Inactive" || user.disabled_as)
+    && [" ", strong(`But ${value} is ${user.suspension ? "suspended" : "disabled"}, so all requests are denied.`)];
+}
+
 /** @param {string[]} access */
 const describeVersions = (access) => access.includes("versions") && (access.includes("write") && access.includes("read")
   ? " This includes restoring deleted files and earlier versions."
@@ -81,6 +103,7 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
   const request = (values) => {
     const { who = name, bucket: typed = bucket, prefix, access, more, groups = [], policies = [] } = values;
     const expires = endOf(values), where = typed.trim();
+    if (adds && !where) checkWithoutBucket(values);
     const grant = { bucket: where, prefix: asFolder(prefix), access: [...access.split(","), ...more], expires };
     return { who: who.trim(), grant: where ? grant : undefined, groups, policies, expires, values };
   };
@@ -98,8 +121,10 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
       find(who),
       grant && describeBucketDoubt(grant.bucket),
     ]);
-    const [before, dn] = found && grant
-      ? await Promise.all([has(found.kind, found.value, grant.bucket).catch(() => undefined), findDN(found)])
+    const [before, dn, obstacle] = found && grant
+      ? await Promise.all([
+        has(found.kind, found.value, grant.bucket).catch(() => undefined), findDN(found), describeObstacle(found),
+      ])
       : [];
     if (asked !== latest) return undefined;
     offer.hidden = !who || !!adds || !!found;
@@ -115,6 +140,7 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
         describeGrant(receiver, { ...grant, access: grant.access.filter((one) => one !== "versions") }),
         describeVersions(grant.access),
         doubt,
+        obstacle,
       ],
       adds && describeMemberships(asked),
       dn ? describeLDAPReach(dn) : before && said(before.access) !== "nothing"
@@ -214,8 +240,8 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
     const body = { ...grant, expires: expires || (before ? null : undefined), [found.kind]: found.value };
     const { given } = await v1("POST", ["grants"], { body });
     const told = dn
-      ? `The service accounts of ${who} now have access. LDAP sign-ins do not.`
-      : `${who} now has access.`;
+      ? `The grant for the service accounts of ${who} is saved. It does not apply to LDAP sign-ins.`
+      : `The grant for ${who} is saved.`;
     return { given, grant, to: found, told };
   };
   const undo = async ({ given, grant, to }) => {

@@ -2,12 +2,12 @@
 // Role.
 
 import { all, each, list, might, query, v1, who } from "../api.js";
-import { asSeen, dialog } from "../form.js";
+import { asSeen, dialog, risky } from "../form.js";
 import { table } from "../table.js";
 import { policyView } from "../syntax.js";
-import { button, element, link, note, section, when } from "../view.js";
+import { button, element, link, note, section } from "../view.js";
 import { allOrNone } from "./allornone.js";
-import { already, ending, ends } from "./expiration.js";
+import { ending, expiresOf, isExpired, markAdded, showExpiry } from "./expiration.js";
 import { revoking } from "./revocation.js";
 import { undoHint } from "./undohint.js";
 
@@ -91,10 +91,11 @@ const read = ({ policy, document }) => element("details", {},
  * @param {string} kind
  * @param {string} name
  */
-export const effective = (kind, name) => section("Permissions", async () => {
+export const effective = (kind, name) => section("Permissions", async (again) => {
   if (name !== who.user && !might(`iam:ListAttached${kind}Policies`)) return hidden();
   const { permissions } = await v1("GET", [kind.toLowerCase() + "s", name, "permissions"]);
-  const gives = permissions.some((p) => ["direct", "inline", "group", "role"].includes(p.source));
+  const gives = permissions.some((p) =>
+    ["direct", "inline", "group", "role"].includes(p.source) && !isExpired(p.expires));
   const remedy = might(`iam:Attach${kind}Policy`)
     ? `Attach one${kind === "User" ? `, or add ${name} to a group` : ""}.`
     : "An administrator can attach one.";
@@ -102,9 +103,21 @@ export const effective = (kind, name) => section("Permissions", async () => {
     permissions.length > 0 && table(["Policy", "Source"], permissions,
       (p) => [
         p.arn && might("iam:GetPolicy") ? link(p.policy, "policies", p.arn) : [p.policy, p.document && read(p)],
-        [sources[p.source](p), p.expires && [", until ", when(p.expires)]],
+        [
+          sources[p.source](p), p.expires && [", until ", showExpiry(p.expires)],
+          p.source === "boundary" && [" ", removeBoundary(kind, name, again)],
+        ],
       ])];
 });
+
+/**
+ * @param {string} kind
+ * @param {string} name
+ * @param {() => void} again
+ */
+const removeBoundary = (kind, name, again) => might(`iam:Delete${kind}PermissionsBoundary`) && risky(
+  "Remove", `the permissions boundary of ${name}`, `${name} gets all permissions that the other policies allow.`,
+  () => query(`Delete${kind}PermissionsBoundary`, { [kind + "Name"]: name }), again);
 
 /** hidden is the placeholder for content that the user is not allowed to see. */
 export const hidden = () => note("You are not allowed to see this.");
@@ -124,7 +137,7 @@ const attached = (kind, name, whose, own) => section("Attached policies", async 
   if (!policies.length) return note(`No policy is attached directly to ${name}.`);
   return table(["Policy", "Expires", ""], policies, ({ PolicyName, PolicyArn, Expires }) => [
     link(PolicyName, "policies", PolicyArn),
-    when(Expires) || "Never",
+    showExpiry(Expires) || "Never",
     might(`iam:Detach${kind}Policy`) && revoking(
       { action: `Detach${kind}Policy`, parameters: { ...whose, PolicyArn } },
       "Detach",
@@ -135,20 +148,12 @@ const attached = (kind, name, whose, own) => section("Attached policies", async 
     ),
   ]);
 }, (again) => might(`iam:Attach${kind}Policy`) && button("Attach policies", () => {
-  const { confirmed } = ends();
+  const current = might(`iam:ListAttached${kind}Policies`)
+    && each(`ListAttached${kind}Policies`, "AttachedPolicies", whose);
   return dialog({
     title: `Attach policies to ${name}`, verb: "Attach", again, done: "Attached.",
-    fields: [{ ...policiesField, required: true }, ending],
-    run: async ({ policies, expires }) => {
-      const now = async () => (await already(each(`ListAttached${kind}Policies`, "AttachedPolicies", whose)))
-        .filter((p) => policies.includes(p.PolicyArn));
-      return attach(
-        kind,
-        name,
-        policies,
-        await confirmed(expires, async () => (await now()).map((p) => [p.PolicyName, p.Expires])),
-      );
-    },
+    fields: [markAdded({ ...policiesField, required: true }, current, "PolicyArn"), ...ending()],
+    run: (values) => attach(kind, name, values.policies, expiresOf(values)),
   });
 }));
 

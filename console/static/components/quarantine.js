@@ -5,6 +5,7 @@ import { dialog, reveal } from "../form.js";
 import { button, code, element, note } from "../view.js";
 import { dayOf } from "./expiration.js";
 import { keyReview } from "./keyreview.js";
+import { ifLost } from "./outcome.js";
 
 /**
  * Returns the texts for a key, or for the sign-ins of an LDAP or SSO user.
@@ -45,7 +46,8 @@ export async function replaceRootKey(account, again) {
     title: `Replace the root key of account ${account}?`, verb: "Replace", danger: true, again,
     text: "All access keys and sessions of the root user stop working immediately. The account's users keep working. "
       + "If a key has leaked, also quarantine it, which ends the credentials that it issued.",
-    run: () => v1("POST", ["accounts", account, "root-key"]),
+    run: () => v1("POST", ["accounts", account, "root-key"])
+      .catch(ifLost("The root user may now have a key that no one has seen. Choose Replace again.")),
   });
   if (!made) return;
   await reveal("New access key of the root user", { ...made, about: `Deleted: ${made.replaced.join(", ")}` });

@@ -2,6 +2,7 @@
 
 import { may, v1 } from "../api.js";
 import { ago, badge, code, element, many, note, when } from "../view.js";
+import { affectsCaller, ownAccessWarning } from "./ownaccess.js";
 
 /**
  * @typedef {{action: string, parameters?: Record<string, string>, body?: object}} Change
@@ -53,21 +54,24 @@ export async function replayReport(...changes) {
 }
 
 /**
- * Returns the part of a dialog that reports the replay of its changes. The dialog can be confirmed before the report
- * arrives.
+ * Returns the part of a dialog that reports the replay of its changes, and whether they concern the caller. The dialog
+ * can be confirmed before the report arrives.
  * @param {Change[] | ((dialog: HTMLElement) => Change[])} changes a function is called again after each input
  */
 export function replayOf(changes) {
   const verdicts = element("div", { class: "remarks replay", "aria-live": "polite" });
-  if (!may("doorward:AnalyzeTraffic")) return verdicts;
   let latest = "";
   const update = async (/** @type {HTMLElement} */ dialog) => {
     const all = Array.isArray(changes) ? changes : changes(dialog), key = JSON.stringify(all);
     if (key === latest) return;
     latest = key;
-    verdicts.replaceChildren(all.length ? note("Checking recent requests…") : "");
-    const report = all.length ? await replayReport(...all) : [];
-    if (key === latest) verdicts.replaceChildren(...report);
+    const isReplayed = all.length > 0 && may("doorward:AnalyzeTraffic");
+    verdicts.replaceChildren(...(isReplayed ? [note("Checking recent requests…")] : []));
+    const warnings = await affectsCaller(all) ? [ownAccessWarning()] : [];
+    if (key !== latest) return;
+    verdicts.prepend(...warnings);
+    const report = isReplayed ? await replayReport(...all) : [];
+    if (key === latest) verdicts.replaceChildren(...warnings, ...report);
   };
   queueMicrotask(() => { // by then it is in its dialog
     const dialog = verdicts.closest("dialog");

@@ -2,6 +2,7 @@
 
 import { query, v1 } from "../api.js";
 import { whole } from "./allornone.js";
+import { sendOnce } from "./outcome.js";
 import { attach } from "./permissions.js";
 
 /** @param {string} name */
@@ -13,7 +14,10 @@ export const remove = (name) => v1("DELETE", ["roles", name], { parameters: { ca
  * @param {string[]} policies
  */
 export async function add(role, policies) {
-  const made = await query("CreateRole", role);
+  const made = await sendOnce(role, () => query("CreateRole", role), async (isNew) => {
+    const found = await query("GetRole", { RoleName: role.RoleName });
+    return isNew(found.Role.CreateDate) && found;
+  });
   await whole(role.RoleName, () => attach("Role", role.RoleName, policies), remove);
   return made;
 }

@@ -4,6 +4,7 @@ import { query, v1 } from "../api.js";
 import { dialog, reveal, risky, toggle } from "../form.js";
 import { table } from "../table.js";
 import { button, code, section, state, when } from "../view.js";
+import { issueKey } from "./outcome.js";
 import { closed } from "./serviceaccounts.js";
 import { undoHint } from "./undohint.js";
 
@@ -40,7 +41,12 @@ const keysBy = (by) => section("Access keys", async (again) => {
     text: "This key has full access. For daily work, use the access key of a user instead.",
     verb: "Create",
     again,
-    run: () => query("CreateAccessKey", {}, by),
+    run: () => issueKey("root user", {
+      list: async () => (await query("ListAccessKeys", {}, by)).AccessKeyMetadata
+        .map((key) => ({ access_key_id: key.AccessKeyId, created: key.CreateDate })),
+      create: () => query("CreateAccessKey", {}, by),
+      disable: (AccessKeyId) => query("UpdateAccessKey", { AccessKeyId, Status: "Inactive" }, by),
+    }),
   });
   if (made) {
     await reveal("New access key", {

@@ -1,18 +1,19 @@
 // Service accounts: key pairs for applications, which a user manages with a key of its own.
 
-import { list, v1, who } from "../api.js";
+import { all, list, v1, who } from "../api.js";
 import { finder } from "../finder.js";
-import { dialog, reveal, risky, toggle, wrong } from "../form.js";
-import { asFolder, strong } from "../sentence.js";
+import { dialog, reveal, risky, sentenceField, toggle, wrong } from "../form.js";
+import { asFolder, describeVerbs, strong } from "../sentence.js";
 import { credentials } from "../sign.js";
 import { policyView } from "../syntax.js";
 import { badge, button, code, element, lastUse, note, section, since, when } from "../view.js";
 import { expiry, instant, keyExpiry } from "./expiration.js";
 import { levels, policyOf } from "./give.js";
+import { ifLost, issueKey } from "./outcome.js";
 import { documentField, laidOut } from "./permissions.js";
 import { checkBucket, describeBucketDoubt, findBucket } from "./pickers.js";
 import { liftQuarantine } from "./quarantine.js";
-import { keyState } from "./suspension.js";
+import { explainKey, keyState } from "./suspension.js";
 import { undoHint } from "./undohint.js";
 
 /** People of a directory or an identity provider have no secret key: their session manages them. */
@@ -68,47 +69,8 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
   const { service_accounts, manageable, ends } = await v1("GET", ["service-accounts"], {
     by, parameters: { user, MaxItems: 1 },
   });
-  const create = manageable && element("div", { class: "buttons" }, button("Create a service account", () => make({
-    title: "Create a service account",
-    again,
-    text: "An access key for one application. It has at most the permissions of its user.",
-    fields: [
-      { name: "description", label: "Description", placeholder: "nightly backup" },
-      { name: "bucket", label: "Bucket", placeholder: "All buckets of the user", find: findBucket },
-      { name: "access", label: "Permissions", tiles: levels },
-      { name: "prefix", label: "Folder", placeholder: "The whole bucket" },
-      expiry,
-      {
-        ...documentField(),
-        value: "",
-        required: false,
-        rows: 8,
-        folded: "Policy document",
-        hint: "Instead of a bucket. A request must be allowed by this policy and by the user's policies.",
-      },
-    ],
-    request: (values) => ({ ...values, bucket: values.bucket.trim(), prefix: asFolder(values.prefix) }),
-    sentence: describeLimit,
-    run: async ({ description, expires, policyDocument, bucket, prefix, access }) => {
-      if (prefix && !bucket) throw wrong("bucket", "Choose the bucket of this folder.");
-      if (bucket) await checkBucket(bucket);
-      if (bucket && policyDocument) throw wrong("bucket", "Choose a bucket or write a policy, but not both.");
-      const { problem = "", path = "", document = "" } = bucket ? await policyOf({ bucket, prefix, access }) : {};
-      if (problem) throw wrong(/folder|prefix/i.test(problem) ? "prefix" : "bucket", problem);
-      return {
-        path,
-        ...await v1("POST", ["service-accounts"], {
-          by,
-          body: {
-            user,
-            description,
-            policy: document || policyDocument,
-            ...(expires && { expires: instant(expires) }),
-          },
-        }),
-      };
-    },
-  })));
+  const create = manageable
+    && element("div", { class: "buttons" }, button("Create a service account", () => createAccount(user, by, again)));
   if (!service_accounts.length) {
     return manageable
       && [note("No service accounts yet. Each is a key for one application, limited to the user's access."), create];
@@ -127,7 +89,7 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
         account.quarantined ? liftQuarantine(id, (body) => v1("PATCH", path, { by, body }), again) : toggle(
           `the service account ${id}`,
           account.status,
-          (status) => v1("PATCH", path, { by, body: { status } }),
+          (status) => v1("PATCH", path, { by, body: { status } }).then(explainKey),
           again,
         ),
         button("Rotate", () => make({
@@ -135,7 +97,8 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
           text: "The old secret key stops working immediately.",
           verb: "Rotate",
           again,
-          run: () => v1("POST", [...path, "rotate"], { by }),
+          run: () => v1("POST", [...path, "rotate"], { by })
+            .catch(ifLost(`${id} may now have a secret key that no one has seen. Choose Rotate again.`)),
         })),
         risky(
           "Delete",
@@ -165,20 +128,81 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
   create];
 });
 
-/** @param {{bucket: string, prefix: string, policyDocument: string}} request */
-async function describeLimit({ bucket, prefix, policyDocument }) {
-  if (!bucket && policyDocument) return "The key will be limited by the policy.";
-  if (!bucket) return "Without a bucket, the key will have all permissions of its user.";
-  const place = prefix ? `${bucket}/${prefix}` : bucket;
-  return ["The key will be limited to ", strong(place), ".", await describeBucketDoubt(bucket)];
+/**
+ * @param {string | undefined} user
+ * @param {object | undefined} by
+ * @param {() => void} again
+ */
+function createAccount(user, by, again) {
+  const only = ["access", ...levels.map(([value]) => value)];
+  const tiles = [
+    ...levels, ["all", "Everything that the user can do", "No policy"], ["policy", "Custom", "A policy document"],
+  ];
+  return make({
+    title: "Create a service account",
+    again,
+    text: "An access key for one application. It has at most the permissions of its user.",
+    fields: [
+      { name: "description", label: "Description", placeholder: "nightly backup" },
+      { name: "access", label: "Permissions", tiles },
+      { name: "bucket", label: "Bucket", placeholder: "All buckets of the user", find: findBucket, only },
+      { name: "prefix", label: "Folder", placeholder: "The whole bucket", only },
+      {
+        ...documentField(), rows: 8, only: ["access", "policy"],
+        hint: "A request must be allowed by this policy and by the user's policies.",
+      },
+      sentenceField,
+      expiry,
+    ],
+    request: (values) => ({ ...values, bucket: values.bucket.trim(), prefix: asFolder(values.prefix) }),
+    sentence: describeLimit,
+    run: async (values) => {
+      const { description, expires } = values, { document: policy, path } = await limitOf(values);
+      const body = { user, description, policy, ...(expires && { expires: instant(expires) }) };
+      const made = await issueKey(`service accounts of ${user}`, {
+        list: () => all(list(["service-accounts"], "service_accounts", { user }, by)),
+        create: () => v1("POST", ["service-accounts"], { by, body }),
+        disable: (id) => v1("PATCH", ["service-accounts", id], { by, body: { status: "Inactive" } }),
+      });
+      const warning = policy ? made.told : "This key has all permissions of its user.";
+      return { ...made, path, warning, told: "" };
+    },
+  });
+}
+
+/** @typedef {{access: string, bucket: string, prefix: string, policyDocument: string}} Limit */
+
+/**
+ * Returns the policy of a new service account, and the bucket or folder to which it is limited.
+ * @param {Limit} limit
+ * @returns {Promise<{document?: string, path?: string}>}
+ */
+async function limitOf({ access, bucket, prefix, policyDocument }) {
+  if (access === "all") return {};
+  if (access === "policy") return { document: policyDocument };
+  if (prefix && !bucket) throw wrong("bucket", "Choose the bucket of this folder.");
+  if (bucket) await checkBucket(bucket);
+  const { problem, ...grant } = await policyOf(bucket ? { bucket, prefix, access } : { all_buckets: true, access });
+  if (problem) throw wrong(/folder|prefix/i.test(problem) ? "prefix" : "bucket", problem);
+  if (!grant.document) throw new Error("The policy could not be created. Try again.");
+  return grant;
+}
+
+/** @param {Limit} limit */
+async function describeLimit({ access, bucket, prefix }) {
+  if (access === "all") return "The key will have all permissions of its user.";
+  if (access === "policy") return "The key will be limited by the policy.";
+  const place = !bucket ? "all buckets of its user" : prefix ? `${bucket}/${prefix}` : bucket;
+  const doubt = bucket && await describeBucketDoubt(bucket);
+  return [`The key will only be able to ${describeVerbs(access.split(","))} `, strong(place), ".", doubt];
 }
 
 /**
- * describePolicy marks a restricted service account, and opens its policy if the caller can see it.
+ * describePolicy says whether a service account is restricted, and opens its policy if the caller can see it.
  * @param {{access_key_id: string, policy?: string, policy_hidden?: boolean}} account
  */
 function describePolicy({ access_key_id: id, policy, policy_hidden: isHidden }) {
-  if (!policy) return isHidden && badge("restricted by a hidden policy");
+  if (!policy) return isHidden ? badge("restricted by a hidden policy") : badge("unrestricted", "warn");
   const rule = "A request must be allowed by this policy and by the user's policies.";
   return button("View policy", () => dialog({
     title: `Policy of ${id}`, text: [rule, policyView("Policy", laidOut(policy))], verb: "Close", run: () => {},

@@ -25,6 +25,18 @@ export function keyState({ status, state: current, quarantined, suspension }) {
 }
 
 /**
+ * Adds to the response for a changed key why the key does not work, or expires before the date that it has.
+ * @param {Record<string, any>} key
+ */
+export function explainKey(key) {
+  const isStopped = key.status === "Active" && key.state && key.state !== "active";
+  const obstacle = isStopped ? `The key does not work: ${key.state}.`
+    : key.status === "Active" && key.fixed_expires !== undefined
+      && `Because of the maximum key age, the key expires on ${new Date(key.expires).toLocaleDateString()}.`;
+  return { ...key, told: [obstacle, key.told].filter(Boolean).join(" ") };
+}
+
+/**
  * suspensionNotice explains a suspension, and what ends it.
  * @param {string} name
  * @param {Suspension} suspension

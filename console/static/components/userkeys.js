@@ -1,17 +1,41 @@
 // The access keys of one user.
 
-import { might, v1 } from "../api.js";
+import { isCaller, might, v1, who } from "../api.js";
 import { dialog, reveal, risky, toggle } from "../form.js";
 import { face } from "../icons.js";
 import { table } from "../table.js";
 import { button, code, element, lastUse, menu, named, note, renew, section, since, when } from "../view.js";
 import { inSteps } from "./allornone.js";
 import { dayOf, expiry, instant, untilWhen } from "./expiration.js";
+import { issueKey } from "./outcome.js";
 import { liftQuarantine, quarantine } from "./quarantine.js";
-import { ownExpiration } from "./secretkey.js";
-import { keyState } from "./suspension.js";
+import { continueWith, ownExpiration } from "./secretkey.js";
+import { explainKey, keyState } from "./suspension.js";
 import { undoHint } from "./undohint.js";
 import { newSecret } from "./users.js";
+
+/**
+ * Creates an access key for a user.
+ * @param {string} name
+ * @param {object} body
+ * @param {Record<string, any>} [old] the key that the new key replaces
+ */
+export function issueUserKey(name, body, old) {
+  const keys = ["users", name, "access-keys"];
+  return issueKey(`user ${name}`, {
+    list: might("iam:ListAccessKeys") && (async () => (await v1("GET", keys)).access_keys),
+    create: () => (old ? createSuccessor(old, body) : v1("POST", keys, { body })),
+    disable: (id) => v1("PATCH", [...keys, id], { body: { status: "Inactive" } }),
+    isRotation: !!old,
+  });
+}
+
+/**
+ * Reports whether the caller has signed in with a key.
+ * @param {Record<string, any>} k
+ */
+export const isSignInKey = (k) =>
+  k.kind === "user" && isCaller(k.user) && k.access_key_id.toLowerCase() === who.name.toLowerCase();
 
 /**
  * createKey makes an access key for a user and shows its secret once.
@@ -25,8 +49,7 @@ async function createKey(name, again) {
     verb: "Create",
     again,
     fields: [expiry],
-    run: ({ expires }) =>
-      v1("POST", ["users", name, "access-keys"], { body: expires ? { expires: instant(expires) } : {} }),
+    run: ({ expires }) => issueUserKey(name, expires ? { expires: instant(expires) } : {}),
   });
   if (key) await reveal("New access key", key);
 }
@@ -37,8 +60,8 @@ export const userKeys = (name) => section("Access keys", async (again) => {
   if (!access_keys.length) return note("No access keys. The user needs one to sign requests.");
   return table(["Access key", "Status", "Created", "Last used", "Expires", " "], access_keys, (key) => {
     const id = key.access_key_id;
-    const path = ["users", name, "access-keys", id];
-    const known = { ...key, kind: "user", user: name };
+    const known = { ...key, kind: "user", user: name }, update = (body) => change(body)(known);
+    const what = isSignInKey(known) ? `your own access key ${id}, with which you signed in` : `the access key ${id}`;
     // which may come from the settings, and is not saved as its own then
     const shown = key.expires ? dayOf(key.expires) : "";
     return [
@@ -51,23 +74,23 @@ export const userKeys = (name) => section("Access keys", async (again) => {
         might("iam:CreateAccessKey") && button("Rotate", () => replace(known)),
         menu("More",
           might("iam:UpdateAccessKey") && button("Set expiration", () => dialog({
-            title: `Expiration of the access key ${id}`,
+            title: `Expiration of ${what}`,
             fields: [{ ...expiry, value: shown }],
             verb: "Save",
             again,
             done: "Saved.",
             run: async ({ expires }) => {
               if (expires === shown) throw new Error("Nothing has changed. Choose another date, or cancel.");
-              return v1("PATCH", path, { body: { expires: instant(expires) } });
+              return update({ expires: instant(expires) });
             },
           })),
           might("iam:UpdateAccessKey") && (key.quarantined
-            ? liftQuarantine(id, (body) => v1("PATCH", path, { body }), again)
-            : toggle(`the access key ${id}`, key.status, (status) => v1("PATCH", path, { body: { status } }), again)),
+            ? liftQuarantine(id, update, again)
+            : toggle(what, key.status, (status) => update({ status }), again)),
           might("iam:UpdateUser") && button("Quarantine", () => quarantine(id, again), "danger"),
           might("iam:DeleteAccessKey") && risky(
             "Delete",
-            `the access key ${id}`,
+            what,
             "The key and its sessions stop working immediately. " + undoHint(),
             () => v1("DELETE", ["access-keys", id], { parameters: { UserName: name } }),
             again,
@@ -83,7 +106,7 @@ export const path = (k) =>
   (k.kind === "user" ? ["users", k.user, "access-keys", k.access_key_id] : ["service-accounts", k.access_key_id]);
 
 /** @param {Record<string, any>} body */
-export const change = (body) => async (k) => v1("PATCH", path(k), { body });
+export const change = (body) => async (k) => explainKey(await v1("PATCH", path(k), { body }));
 
 /**
  * itsName tells the key that is a user's name, with which people sign in to the console.
@@ -175,14 +198,16 @@ async function rotate(k) {
       },
     ],
     run: async ({ days, expires: typed, until }) => {
-      const made = await createSuccessor(k, until ? { expires: instant(until, own) } : {});
+      const made = await issueUserKey(k.user, until ? { expires: instant(until, own) } : {}, k);
       if (over) return made;
+      if (days === "0" && isSignInKey(k)) await continueWith(made.access_key_id, made.secret_access_key);
       const last = days === "day" ? typed : dayOf(Date.now() + days * 864e5);
       return change(
         days === "0" ? { status: "Inactive" } : { expires: instant(last < latest ? last : latest, k.expires) },
-      )(k).then(() => made, ({ message }) => ({
+      )(k).then(() => made, ({ message, isUnknown }) => ({
         ...made,
-        about: `The old key ${k.access_key_id} still works, and its expiration is unchanged: ${message}`,
+        warning: `The old key ${k.access_key_id} `
+          + `${isUnknown ? "may still work as before" : "still works, and its expiration is unchanged"}: ${message}`,
       }));
     },
   });

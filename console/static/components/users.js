@@ -1,21 +1,22 @@
 // What is done to users, one or many.
 
-import { all, each, might, query, v1, who } from "../api.js";
-import { asSeen, dialog, reveal } from "../form.js";
+import { all, each, isCaller, might, query, v1, who } from "../api.js";
+import { asSeen, dialog, reveal, wrong } from "../form.js";
 import { credentials } from "../sign.js";
 import { button, listed } from "../view.js";
 import { allOrNone } from "./allornone.js";
 import { expiry, instant, untilWhen } from "./expiration.js";
+import { ifLost } from "./outcome.js";
 import { attach, policiesField } from "./permissions.js";
 import { groupsField } from "./pickers.js";
 import {
-  currentSecret, findPasswordKey, generated, ownExpiration, replaced, secretKey, staySignedIn,
+  changed, currentSecret, findPasswordKey, generated, ownExpiration, replaced, secretKey, staySignedIn,
 } from "./secretkey.js";
 import { undoHint } from "./undohint.js";
 
 /** @param {{uid?: number | string, gid?: number | string}} record */
 export const idsOf = ({ uid, gid }) => {
-  if (!uid !== !gid) throw new Error("Enter both the POSIX user ID and the group ID, or neither.");
+  if (!uid !== !gid) throw wrong(uid ? "gid" : "uid", "Enter both the POSIX user ID and the group ID, or neither.");
   return uid ? { uid: Number(uid), gid: Number(gid) } : null;
 };
 
@@ -77,6 +78,8 @@ const others = {
   reason: "SSO users get their permissions from a role",
 };
 
+export const afterEnabling = "Keys that are disabled or have expired still do not work.";
+
 export const bulk = () => [
   {
     verb: "Add to groups", needs: "iam:AddUserToGroup", ...others, fields: [{ ...groupsField, required: true }],
@@ -89,17 +92,18 @@ export const bulk = () => [
     fields: [{ ...policiesField, required: true }],
     run: (u, { policies }) => attach("User", u.name, policies),
   },
-  { verb: "Enable", needs: "iam:UpdateUser", text: "The users regain their access.", run: setStatus("Active") },
+  { verb: "Enable", needs: "iam:UpdateUser", text: afterEnabling, run: setStatus("Active") },
   {
     verb: "Disable",
     needs: "iam:UpdateUser",
     text: "The users lose all access immediately. You can enable them again.",
     danger: true,
+    last: (u) => isCaller(u.name),
     run: setStatus("Inactive"),
   },
   {
     verb: "Delete", needs: "iam:DeleteUser", text: everythingGoes(), danger: true, final: true,
-    run: (u) => remove(u.name),
+    last: (u) => isCaller(u.name), run: (u) => remove(u.name),
   },
 ];
 
@@ -138,9 +142,6 @@ async function findObstacles(name) {
   };
 }
 
-/** @param {string} name */
-const isCaller = (name) => !who.session.account && who.user?.toLowerCase() === name.toLowerCase();
-
 /**
  * newSecret sets what a user signs in with. Gently replaces the old one by an access key instead, and lets it work for
  * a while.
@@ -157,6 +158,18 @@ export async function newSecret({ name, secret_key: old }, again, gently) {
   const { isUserDisabled, isDisabled, expiration } = await findObstacles(name);
   const isExpired = Date.parse(expiration) < Date.now(), mayRepair = might("iam:UpdateAccessKey");
   const isOwn = old && isCaller(name) && who.kind === "user";
+  const fresh = generated(); // the same at each attempt, because the response to one may be lost
+  const put = async (secret, oldPassword) => {
+    if (isOwn) await v1("GET", ["caller"], { by: await credentials(who.name, oldPassword) });
+    return v1("PUT", [...path(name), "secret-key"], { body: { secret_key: secret } });
+  };
+  let isUnknown = false;
+  const recover = async (secret, error) => {
+    isUnknown ||= error.isUnknown;
+    if (!isOwn || !isUnknown) return ifLost(`${name} may now have a secret key that no one has seen.`)(error);
+    await changed(secret, error, "Rotate");
+    return { access_key_id: who.secret_key_id };
+  };
   const sentence = ({ repair }) => {
     const reasons = [
       isUserDisabled && "the user is disabled",
@@ -190,14 +203,15 @@ export async function newSecret({ name, secret_key: old }, again, gently) {
     again,
     done: "Saved.",
     run: async (given) => {
-      if (isOwn) await v1("GET", ["caller"], { by: await credentials(who.name, given.oldPassword) });
-      const secret = given.secretKey || generated();
-      const { access_key_id } = await v1("PUT", [...path(name), "secret-key"], { body: { secret_key: secret } });
+      const secret = given.secretKey || fresh;
+      const { access_key_id } = await put(secret, given.oldPassword).catch((error) => recover(secret, error));
       await staySignedIn(access_key_id, secret);
       // The new secret key is shown also if the rest fails.
       const about = Object.keys(given.repair).length > 0
         && await v1("PATCH", [...path(name), "access-keys", access_key_id], { body: given.repair }).then(
-          () => "", ({ message }) => `The status and the expiration of the key are unchanged: ${message}`);
+          () => "",
+          (error) => `The status and the expiration of the key ${error.isUnknown ? "are unknown" : "are unchanged"}: `
+            + error.message);
       return { access_key_id, secret_access_key: !given.secretKey && secret, about, told: about };
     },
   });

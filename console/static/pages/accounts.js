@@ -1,12 +1,14 @@
 // The accounts of the store: tenants with identities and buckets of their own. Only the operator sees them.
 
-import { enter, list, may, v1 } from "../api.js";
+import { enter, list, may, v1, who } from "../api.js";
 import { meter } from "../chart.js";
 import { finder } from "../finder.js";
 import { asSeen, dialog, reveal, sizes, toggle, wrong } from "../form.js";
 import { face } from "../icons.js";
 import { button, code, element, facts, go, head, link, many, menu, named, refresh, section, since, size, state, title } from "../view.js";
+import { confirmDeletion } from "../components/deletion.js";
 import { aboutTheLog, isLogAccount } from "../components/logbucket.js";
+import { sendOnce } from "../components/outcome.js";
 import { describeLimits, limited, limitsIn, mostOf, quotaField, quotas, quotaTable, uses } from "../components/quotas.js";
 import { replaceRootKey } from "../components/quarantine.js";
 import { serviceControl } from "../components/servicecontrol.js";
@@ -40,11 +42,23 @@ async function create() {
     fields: [{ name: "name", label: "Name", required: true, placeholder: "physics" }, { name: "storage", label: "Storage quota", units: sizes, hint: "Leave empty for no limit." }, { name: "email", label: "Email address", type: "email", hint: "Optional." }],
     request: ({ name, email, storage }) => ({ name, ...(email && { email }), ...(storage && { limits: { storage_bytes: Number(storage) } }) }),
     sentence: ({ limits = {} }) => describeLimits(limits),
-    run: (body) => v1("POST", ["accounts"], { body }),
+    run: (body) => sendOnce(["account", body], () => v1("POST", ["accounts"], { body }), async (isNew) => {
+      const found = await v1("GET", path(body.name));
+      return isNew(found.created) && found;
+    }),
   });
   if (!made) return;
-  await reveal(`The root user of ${made.name}`, made);
+  await (made.secret_access_key ? reveal(`The root user of ${made.name}`, made) : reportLostKey(made));
   go("accounts", made.id);
+}
+
+async function reportLostKey({ id, name, created }) {
+  const mayReplace = may("doorward:ReplaceAccountRootKey");
+  const answer = await dialog({
+    title: "The secret key was lost", verb: mayReplace ? "Replace the root key" : "Close", run: () => {},
+    text: `The account ${name} was created on ${new Date(created).toLocaleString()}, but the response with the key of its root user did not arrive.`,
+  });
+  if (answer && mayReplace) await replaceRootKey(id, () => {});
 }
 
 export const tenant = (id) => [identity(id), isLogAccount(id) && aboutTheLog("This account owns the bucket of"), serviceControl("all principals in the account", async () => {
@@ -67,6 +81,7 @@ const often = ["storage_bytes", "buckets", "users"];
 
 async function show(id, again, heading) {
   const account = await v1("GET", path(id)), { name, quotas: limits = {}, in_use: now = {} } = account, most = mostOf(account).storage_bytes, owned = account.has.find(({ kind }) => kind === "bucket")?.names || [];
+  const isInView = !who.session.account || who.account === account.id; // other pages show the account that the operator has switched to
   const change = (body, seen) => v1("PATCH", path(id), { body, seen });
   const set = () => dialog({
     title: `Quotas of ${name}`, text: "Leave a field empty for no limit.", verb: "Save", again, done: "Saved. It applies now.",
@@ -83,11 +98,11 @@ async function show(id, again, heading) {
     fields: [{ name: "uids", label: "User IDs", placeholder: "10000-19999", value: range?.uids }, { name: "gids", label: "Group IDs", placeholder: "The same as the user IDs", value: range?.gids }],
     run: async ({ uids, gids }) => change({ posix_range: uids || gids ? { uids, gids } : null }, await asSeen(range, () => v1("GET", path(id)), (one) => one.posix_range)),
   });
-  heading(account, !account.first && may("doorward:EnterAccount") && button("Switch to this account", async () => { await enter(id); go(""); refresh(); }), menu("More", may("doorward:ListUsage") && button("Usage", () => go("usage", "now", id)),
+  heading(account, !account.first && may("doorward:EnterAccount") && button("Switch to this account", async () => { await enter(id); go(""); refresh(); }), menu("More", isInView && may("doorward:ListUsage") && button("Usage", () => go("usage", "now", id)),
     !account.first && may("doorward:UpdateAccount") && button("Limit POSIX IDs", setRange),
     !account.first && may("doorward:ReplaceAccountRootKey") && button("Replace the root key", () => replaceRootKey(id, again)),
     !account.first && may("doorward:UpdateAccount") && toggle(name, account.status, (status) => change({ status }), again),
-    !account.first && may("doorward:DeleteAccount") && button("Delete", () => remove(account), "danger")));
+    !account.first && may("doorward:DeleteAccount") && button("Delete", () => remove(id), "danger")));
   const review = async () => {
     await enter(id);
     go("providers");
@@ -99,7 +114,7 @@ async function show(id, again, heading) {
       may("doorward:EnterAccount") && button("Review in this account", review)),
     now.storage_bytes >= 0 && [element("div", { class: "sum" }, element("strong", {}, size(now.storage_bytes)), most ? `of ${size(most)} used, ` : "used, ", many(now.objects || 0, "file"), " in ", many(now.buckets || 0, "bucket"), now.measured && [". Measured ", since(now.measured), "."]), most && meter(now.storage_bytes, most, `${size(now.storage_bytes)} of ${size(most)}`)],
     quotaTable(account, [...new Set([...often, ...limited(account)])].filter((quota) => quota !== "storage_bytes" || !(now.storage_bytes >= 0))),
-    owned.length > 0 && !account.first && facts({ Buckets: owned.map((name, i) => [i > 0 && ", ", link(name, "buckets", name, isLogAccount(id) ? "log" : "policy")]) }),
+    owned.length > 0 && !account.first && facts({ Buckets: owned.map((name, i) => [i > 0 && ", ", isInView ? link(name, "buckets", name, isLogAccount(id) ? "log" : "policy") : name]) }),
     range && facts({ "POSIX user IDs": range.uids, "POSIX group IDs": range.gids }),
     element("div", { class: "buttons" }, !account.first && may("doorward:UpdateAccount") && button("Edit quotas", set)),
   ];
@@ -107,19 +122,33 @@ async function show(id, again, heading) {
 
 const listed = ({ kind, count, names }) => `${many(count, kind)} (${names.slice(0, 5).join(", ")}${count > 5 ? ", …" : ""})`;
 
-// remove needs a separate confirmation for the transfer of buckets.
-function remove({ id, name, has }) {
-  const hasBuckets = has.some(({ kind }) => kind === "bucket");
-  return dialog({
-    title: `Delete ${name}?`, text: contents(has), verb: "Delete", danger: true, typed: has.length > 0 && name,
-    fields: hasBuckets ? [{ name: "take", boxes: [["yes", "Transfer the buckets to my account"]] }] : [],
-    run: ({ take }) => {
-      if (hasBuckets && !take.length) throw wrong("take", "Confirm the transfer, or first delete or reassign the buckets.");
-      return v1("DELETE", path(id), { parameters: { cascade: true, ...(hasBuckets && { take_buckets: true }) } });
-    },
-    again: () => go("accounts"), done: "Done.",
-  });
+const bucketFields = [
+  { name: "take", boxes: [["yes", "Transfer the buckets to my account"]] },
+  {
+    name: "rules", label: "Rules of the buckets", options: [["", "Ask if there are any"], ["delete_rules", "Delete the rules"], ["keep_rules", "Keep the rules"]],
+    hint: "Lifecycle rules, replication, logging and notifications that you keep also apply to your own files.",
+  },
+];
+
+// atRules moves the store's rejection of buckets with rules to the field, without its advice for the command line.
+function atRules(error) {
+  const [rules, advice] = error.message.split(" Add --delete-rules ");
+  throw advice ? wrong("rules", `${rules} Choose whether to delete or keep them.`) : error;
 }
+
+// remove needs a separate confirmation for the transfer of buckets.
+const remove = (id) => confirmDeletion(() => v1("GET", path(id)).then(({ name, has }) => ({ name, has })), ({ name, has }) => {
+  const hasBuckets = has.some(({ kind }) => kind === "bucket"), hasIdentities = has.some(({ kind }) => kind !== "bucket");
+  return {
+    title: `Delete ${name}?`, text: contents(has), verb: "Delete", typed: has.length > 0 && name, fields: hasBuckets ? bucketFields : [],
+    run: ({ take, rules }) => {
+      if (hasBuckets && !take.length) throw wrong("take", "Confirm the transfer, or first delete or reassign the buckets.");
+      const parameters = { ...(hasIdentities && { cascade: true }), ...(hasBuckets && { take_buckets: true }), ...(rules && { [rules]: true }) };
+      return v1("DELETE", path(id), { parameters }).catch(atRules);
+    },
+    again: () => go("accounts"),
+  };
+});
 
 // contents says what goes with an account, and that its buckets stay.
 function contents(has) {

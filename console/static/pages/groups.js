@@ -4,14 +4,17 @@ import { all, each, list, may, might, query, v1 } from "../api.js";
 import { finder } from "../finder.js";
 import { dialog } from "../form.js";
 import { face } from "../icons.js";
-import { button, go, head, link, listed, menu, named, note, renew, section, since, tabs, title, when } from "../view.js";
+import { button, go, head, link, listed, many, menu, named, note, renew, section, since, tabs, title } from "../view.js";
 import { allOrNone, whole } from "../components/allornone.js";
 import { buckets } from "../components/bucketaccess.js";
 import { changesTab } from "../components/changes.js";
-import { already, ending, ends } from "../components/expiration.js";
+import { confirmDeletion } from "../components/deletion.js";
+import { ending, expiresOf, markAdded, showExpiry } from "../components/expiration.js";
 import { give } from "../components/give.js";
 import { groupHomeFolders } from "../components/homefolders.js";
+import { sendOnce } from "../components/outcome.js";
 import { asPolicies, attach, permissions, policiesField } from "../components/permissions.js";
+import { replayOf } from "../components/replay.js";
 import { revoking } from "../components/revocation.js";
 import { groupMappings } from "../components/ssomappings.js";
 import { undoHint } from "../components/undohint.js";
@@ -30,19 +33,27 @@ export const groups = () => [
   title("Users and apps", might("iam:CreateGroup") && button("Create a group", create, "main", "plus")),
   finder({
     titles: ["Name", "Members", "Created"], records: (asked) => list(["groups"], "groups", asked), stored: true, name: (g) => g.name, file: "groups",
+    columns: { Name: (g) => g.name, Members: async (g) => (await allMembersOf(g)).join(", "), Created: (g) => g.created },
     cells: (g) => [named(face(g.name, "group"), link(g.name, "groups", g.name)), may("iam:GetGroup") && membersOf(g), since(g.created)],
     actions: [{ verb: "Delete", needs: "iam:DeleteGroup", text: loss(), danger: true, final: true, change: (g) => removal(g.name), run: (g) => remove(g.name) }],
     empty: "No groups yet. Create one to give the same policies to many users.",
   }),
 ];
 
-const membersOf = ({ members = [] }) => (members.length < 5 ? listed(members) || "None" : `${members.slice(0, 4).join(", ")} and more`);
+const membersShown = 5; // at most, in the store's list of groups
+const membersOf = ({ members = [] }) => (members.length < membersShown ? listed(members) || "None" : `${members.slice(0, 4).join(", ")} and more`);
+const readMembers = (GroupName) => each("GetGroup", "Users", { GroupName });
+const readNames = async (GroupName) => (await all(readMembers(GroupName))).map((u) => u.UserName);
+const allMembersOf = ({ name, members = [] }) => (members.length < membersShown ? members : readNames(name));
 
 const create = () => dialog({
   title: "Create a group", verb: "Create", done: "The group is created.", again: (made) => go("groups", made.Group.GroupName),
   fields: [{ name: "groupName", label: "Name", required: true }, policiesField],
   run: async ({ groupName, policies }) => {
-    const made = await query("CreateGroup", { GroupName: groupName });
+    const made = await sendOnce(["group", groupName], () => query("CreateGroup", { GroupName: groupName }), async (isNew) => {
+      const found = await query("GetGroup", { GroupName: groupName, MaxItems: 1 });
+      return isNew(found.Group.CreateDate) && found;
+    });
     await whole(groupName, () => attach("Group", groupName, policies), remove);
     return made;
   },
@@ -67,16 +78,21 @@ export const group = (GroupName, tab) => [
  * @param {string} GroupName
  */
 function membersTab(GroupName) {
-  const removeAll = might("iam:RemoveUserFromGroup") && revoking(
-    { action: "DELETE /v1/groups/{name}/members", parameters: { GroupName } },
-    "Remove all", `members of ${GroupName}`, "They immediately lose the permissions that only this group grants. The group and its policies stay.",
-    () => v1("DELETE", ["groups", GroupName, "members"]), renew, GroupName);
+  const describe = (names) => ({
+    title: `Remove all members of ${GroupName}?`, verb: "Remove all", typed: GroupName, again: renew,
+    text: [
+      `This removes ${many(names.length, "member")}, whatever the search shows. They immediately lose the permissions that only this group grants. The group and its policies stay.`,
+      replayOf([{ action: "DELETE /v1/groups/{name}/members", parameters: { GroupName } }]),
+    ],
+    run: () => v1("DELETE", ["groups", GroupName, "members"]),
+  });
+  const removeAll = might("iam:RemoveUserFromGroup") && button("Remove all", () => confirmDeletion(() => readNames(GroupName), describe), "danger");
   return [groupMappings(GroupName, (isMapped) => removeAll && removeAll.toggleAttribute("hidden", isMapped)), members(GroupName, removeAll)];
 }
 
 const members = (GroupName, removeAll) => section("Members", async () => finder({
-  titles: ["Name", "Expires"], records: () => each("GetGroup", "Users", { GroupName }), name: (u) => u.UserName,
-  cells: (u) => [named(face(u.UserName, u.Path.startsWith("/applications/") ? "app" : "user"), link(u.UserName, "users", u.UserName)), when(u.Expires) || ""],
+  titles: ["Name", "Expires"], records: () => readMembers(GroupName), name: (u) => u.UserName,
+  cells: (u) => [named(face(u.UserName, u.Path.startsWith("/applications/") ? "app" : "user"), link(u.UserName, "users", u.UserName)), showExpiry(u.Expires) || ""],
   actions: [{
     verb: "Remove", needs: "iam:RemoveUserFromGroup", text: "They immediately lose the permissions that only this group grants.", danger: true, final: true,
     change: ({ UserName }) => ({ action: "RemoveUserFromGroup", parameters: { GroupName, UserName } }),
@@ -86,15 +102,13 @@ const members = (GroupName, removeAll) => section("Members", async () => finder(
 }), (again) => might("iam:AddUserToGroup") && button("Add members", () => addMembers(GroupName, again)), () => removeAll);
 
 function addMembers(GroupName, again) {
-  const { confirmed } = ends(), readMembers = () => each("GetGroup", "Users", { GroupName });
   return dialog({
-    title: `Add users to ${GroupName}`, verb: "Add", again, done: "Added.", fields: [usersField(), ending],
-    run: async ({ users, expires }) => {
-      const names = Array.isArray(users) ? users : users.trim().split(/\s+/);
-      const asTyped = ({ UserName }) => names.find((name) => name.toLowerCase() === UserName.toLowerCase());
-      const Expires = await confirmed(expires, async () => (await already(readMembers())).filter(asTyped).map((u) => [u.UserName, u.Expires]));
+    title: `Add users to ${GroupName}`, verb: "Add", again, done: "Added.", fields: [markAdded(usersField(), readMembers(GroupName), "UserName"), ...ending()],
+    run: async ({ users, ...values }) => {
+      const names = Array.isArray(users) ? users : users.trim().split(/\s+/), Expires = expiresOf(values);
+      const asTyped = (member) => names.find((name) => name.toLowerCase() === member.toLowerCase());
       await allOrNone(names, {
-        list: async () => (await all(readMembers())).map(asTyped),
+        list: async () => (await readNames(GroupName)).map(asTyped),
         add: (UserName) => query("AddUserToGroup", { GroupName, UserName, Expires }),
         remove: (UserName) => query("RemoveUserFromGroup", { GroupName, UserName }),
       });

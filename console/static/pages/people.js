@@ -1,17 +1,18 @@
 // People and applications: what each may reach, the keys they use, and how they sign in.
 
-import { all, each, list, may, might, query, v1 } from "../api.js";
+import { all, each, isCaller, list, may, might, query, v1 } from "../api.js";
 import { finder } from "../finder.js";
 import { dialog, risky } from "../form.js";
 import { face } from "../icons.js";
-import { badge, button, code, element, empty, facts, go, head, lastUse, link, listed, many, menu, named, note, renew, section, state, tabs, tell, title, when } from "../view.js";
+import { badge, button, code, element, empty, facts, go, head, lastUse, link, listed, many, menu, named, note, problem, renew, section, state, tabs, tell, title, when } from "../view.js";
 import { accessLog, maySearchLog } from "../components/accesslog.js";
 import { buckets } from "../components/bucketaccess.js";
 import { mayRead } from "../components/changelog.js";
 import { changeLog } from "../components/changes.js";
 import { refusals } from "../components/denied.js";
-import { already, ending, ends } from "../components/expiration.js";
+import { ending, expiresOf, isExpired, markAdded, showExpiry } from "../components/expiration.js";
 import { give, mayAdd } from "../components/give.js";
+import { ownAccessWarning } from "../components/ownaccess.js";
 import { asPolicies, hidden, permissions } from "../components/permissions.js";
 import { groupsField } from "../components/pickers.js";
 import { quarantine } from "../components/quarantine.js";
@@ -21,7 +22,7 @@ import { accountsOf } from "../components/serviceaccounts.js";
 import { sessions } from "../components/sessions.js";
 import { suggestButton } from "../components/suggestion.js";
 import { userKeys } from "../components/userkeys.js";
-import { bulk, everythingGoes, join, more, notItsName, removeOne, setStatus } from "../components/users.js";
+import { afterEnabling, bulk, everythingGoes, join, more, notItsName, removeOne, setStatus } from "../components/users.js";
 import { keyState, suspensionNotice } from "../components/suspension.js";
 
 const kinds = { all: ["All"], "no-permissions": ["Without policies"], inactive: ["Disabled"] };
@@ -66,12 +67,13 @@ export function person(name, tab) {
   const describe = async () => {
     const u = await read(), app = u.kind === "application", active = u.status === "Active";
     symbol.replaceChildren(face(name, app ? "app" : "user"));
+    const groups = (u.groups || []).filter((g) => !isExpired(u.groups_until?.[g]));
     if (gives) gives.className = active ? "main" : "";
-    about.replaceChildren(...[app ? "Application" : "User", u.groups?.length && [" in ", u.groups.map((g, i) => [i > 0 && ", ", link(g, "groups", g)])], !active && [" ", badge(u.suspension ? "Suspended" : "Disabled", "bad")]].flat(Infinity).filter(Boolean));
+    about.replaceChildren(...[app ? "Application" : "User", groups.length && [" in ", groups.map((g, i) => [i > 0 && ", ", link(g, "groups", g)])], !active && [" ", badge(u.suspension ? "Suspended" : "Disabled", "bad")]].flat(Infinity).filter(Boolean));
     const held = tools.contains(document.activeElement); // on what is about to go
     tools.replaceChildren(...[!active && might("iam:UpdateUser") && button("Enable", () => back(name), "main"), menu("More", more(u, renew), active && !u.sign_in && suggestButton("user", name), may("iam:SimulatePrincipalPolicy") && button("Check a request", () => go("access", "one-request", "user", name)),
       (active || u.suspension) && might("iam:UpdateUser") && button(app ? "Disable application" : "Disable user", () => left(u), "danger"),
-      might("iam:DeleteUser") && risky("Delete", name, everythingGoes(), () => removeOne(name), () => go(app ? "applications" : "users")))].filter(Boolean));
+      might("iam:DeleteUser") && risky("Delete", name, [isCaller(name) && ownAccessWarning(), everythingGoes()], () => removeOne(name), () => go(app ? "applications" : "users")))].filter(Boolean));
     if (held) document.getElementById("main").focus({ preventScroll: true });
     return u;
   };
@@ -90,7 +92,7 @@ export function person(name, tab) {
 function notice(name, known, describe) {
   const made = element("section", { class: "notice" });
   const say = (u) => made.replaceChildren(...(u.status === "Active" ? [u.disabled_as && disabledAs(u)].filter(Boolean) : u.suspension ? [suspensionNotice(name, u.suspension)] : [element("p", { class: "warning" }, `${name} is disabled. All requests are denied, including requests with access keys, service accounts and links. Nothing is deleted.`)]));
-  const fail = (error) => made.replaceChildren(element("p", { class: "problem" }, error.message));
+  const fail = (error) => made.replaceChildren(problem(error));
   known.then(say, fail);
   made.again = () => describe().then(say, fail);
   return made;
@@ -99,19 +101,27 @@ function notice(name, known, describe) {
 const disabledAs = ({ name, disabled_as: other }) => element("p", { class: "warning" },
   `All requests of ${name} are denied, because `, link(other, "users", other), " is the same person and is disabled.");
 
-const back = (name) => dialog({ title: `Enable ${name}?`, text: "Access keys, service accounts and links that have not expired work again.", verb: "Enable", run: () => setStatus("Active")({ name }), again: renew, done: `${name} can sign in again.` });
+// enable enables a user, and reports if the user still has no access key that works.
+async function enable(name) {
+  const { told } = await setStatus("Active")({ name });
+  const { access_keys: keys = [] } = might("iam:ListAccessKeys") ? await v1("GET", ["users", name, "access-keys"]).catch(() => ({})) : {};
+  const isStopped = keys.length > 0 && keys.every((key) => key.state !== "active");
+  return { told: [`${name} is enabled.`, isStopped && "None of the user's access keys works: see Keys.", told].filter(Boolean).join(" ") };
+}
+
+const back = (name) => dialog({ title: `Enable ${name}?`, text: afterEnabling, verb: "Enable", run: () => enable(name), again: renew });
 
 // left ends all access of somebody, and says before what that is.
 async function left({ name, kind }) {
-  const keys = may("doorward:ListAccessKeys") ? (await all(list(["access-keys"], "access_keys", { search: name }))).filter((k) => k.user === name && k.status === "Active") : [];
+  const keys = may("doorward:ListAccessKeys") ? (await all(list(["access-keys"], "access_keys", { search: name }))).filter((k) => k.user === name && k.status === "Active" && !isExpired(k.expires)) : [];
   const open = may("doorward:ListSessions") ? await all(list(["sessions"], "sessions", { user: name })) : [], count = (of, noun) => { const n = keys.filter((k) => k.kind === of).length; return n > 0 && many(n, noun); };
   const stops = [kind === "person" && "console sign-in", count("user", "access key"), count("service account", "service account"), count("link", "shared link"), open.length > 0 && many(open.length, "session"),
     !may("doorward:ListAccessKeys") && "all access keys, service accounts and shared links", !may("doorward:ListSessions") && "all sessions"].filter(Boolean);
   return dialog({
-    title: `Disable ${name}?`, verb: "Disable", danger: true, again: renew, text: [element("p", {}, "The following stop working immediately, also in programs:"), element("ul", {}, (stops.length ? stops : ["all requests signed with this user's credentials"]).map((one) => element("li", {}, one))),
+    title: `Disable ${name}?`, verb: "Disable", danger: true, again: renew, text: [isCaller(name) && ownAccessWarning(), element("p", {}, "The following stop working immediately, also in programs:"), element("ul", {}, (stops.length ? stops : ["all requests signed with this user's credentials"]).map((one) => element("li", {}, one))),
       "No credentials or files are deleted. You can enable the user again, or delete the user later."],
-    done: `${name} no longer has access.`, run: () => setStatus("Inactive")({ name }),
-    undo: async () => { await setStatus("Active")({ name }); tell(`${name} can sign in again.`); renew(); },
+    done: `${name} is disabled.`, run: () => setStatus("Inactive")({ name }),
+    undo: async () => { tell((await enable(name)).told); renew(); },
   });
 }
 
@@ -137,17 +147,15 @@ const memberships = (name, own) => section("Groups", async (again) => {
     done: `${name} is no longer in ${GroupName}.`, run: () => query("RemoveUserFromGroup", { GroupName, UserName: name }),
     undo: async () => { await query("AddUserToGroup", { GroupName, UserName: name, Expires }); tell(`${name} is in ${GroupName} again.`); again(); },
   });
-  return element("ul", { class: "lines-with" }, groups.map((group) => element("li", {}, face(group.GroupName, "group"), element("div", {}, link(group.GroupName, "groups", group.GroupName), group.Expires && [" until ", when(group.Expires)]),
+  return element("ul", { class: "lines-with" }, groups.map((group) => element("li", {}, face(group.GroupName, "group"), element("div", {}, link(group.GroupName, "groups", group.GroupName), group.Expires && [" until ", showExpiry(group.Expires)]),
     might("iam:RemoveUserFromGroup") && button("Remove", () => out(group)))));
 }, () => might("iam:AddUserToGroup") && button("Add to groups", async () => {
   if (!await own) return tell(`${name} signs in with an identity provider, and has the permissions of a role and of mapped groups.`);
-  const { confirmed } = ends();
+  const current = might("iam:ListGroupsForUser") && each("ListGroupsForUser", "Groups", { UserName: name });
   return dialog({
-    title: `Add ${name} to groups`, verb: "Add", again: renew, done: "Added.", fields: [{ ...groupsField, required: true }, ending],
-    run: async ({ groups, expires }) => {
-      const now = async () => (await already(each("ListGroupsForUser", "Groups", { UserName: name }))).filter((g) => groups.includes(g.GroupName));
-      return join(name, groups, await confirmed(expires, async () => (await now()).map((g) => [g.GroupName, g.Expires])));
-    },
+    title: `Add ${name} to groups`, verb: "Add", again: renew, done: "Added.",
+    fields: [markAdded({ ...groupsField, required: true }, current, "GroupName"), ...ending()],
+    run: (values) => join(name, values.groups, expiresOf(values)),
   });
 }));
 const policies = (name, own) => (might("iam:ListAttachedUserPolicies") || might("iam:PutUserPolicy")) && asPolicies(() => permissions("User", name, own));

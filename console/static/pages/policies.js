@@ -1,15 +1,18 @@
 // Managed policies: one text that users, groups and roles share, with its last versions.
 
-import { all, each, list, might, query, v1 } from "../api.js";
+import { all, each, escapePolicy, list, might, query, v1 } from "../api.js";
+import { check } from "../editor.js";
 import { finder } from "../finder.js";
 import { asSeen, dialog, form, risky } from "../form.js";
 import { face } from "../icons.js";
 import { table } from "../table.js";
 import { policyView } from "../syntax.js";
-import { badge, button, code, element, facts, go, head, link, many, menu, named, note, number, renew, section, tabs, title, when } from "../view.js";
+import { badge, button, code, element, facts, go, head, link, many, menu, named, note, number, renew, section, tabs, tell, title, when } from "../view.js";
 import { inSteps } from "../components/allornone.js";
 import { changesTab } from "../components/changes.js";
+import { sendOnce } from "../components/outcome.js";
 import { documentField, laidOut } from "../components/permissions.js";
+import { replayOf } from "../components/replay.js";
 import { revoking } from "../components/revocation.js";
 import { undoHint } from "../components/undohint.js";
 
@@ -59,10 +62,12 @@ const edit = (PolicyArn) => [title(`Edit ${nameOf(PolicyArn)}`), section("Docume
   return [note("The new version applies immediately to ", link(many(affected, "holder"), "policies", PolicyArn, "holders"), "."), form({
     fields: [{ ...documentField(document, document), replay }], verb: "Save", tools: button("Cancel", () => go("policies", PolicyArn)),
     run: async ({ policyDocument }) => {
-      const save = async () => {
+      const send = async () => {
         const seen = await asSeen(Policy.DefaultVersionId, () => query("GetPolicy", { PolicyArn }), (now) => now.Policy.DefaultVersionId);
         await query("CreatePolicyVersion", { PolicyArn, PolicyDocument: policyDocument, SetAsDefault: true }, undefined, seen);
       };
+      const isSaved = async () => await textOf(PolicyArn, await defaultOf(PolicyArn)) === laidOut(policyDocument);
+      const save = () => sendOnce([PolicyArn, policyDocument], send, isSaved);
       await save().catch(async (error) => {
         const isFull = error.code === "LimitExceeded" && /version/i.test(error.message);
         const oldest = isFull && await findSpareVersion(PolicyArn);
@@ -93,6 +98,7 @@ const confirmDeletion = ({ VersionId, CreateDate }) => dialog({
 const nameOf = (arn) => arn.split("/").pop();
 const textOf = async (PolicyArn, VersionId) =>
   laidOut(decodeURIComponent((await query("GetPolicyVersion", { PolicyArn, VersionId })).PolicyVersion.Document));
+const defaultOf = async (PolicyArn) => (await query("GetPolicy", { PolicyArn })).Policy.DefaultVersionId;
 const shown = (document) => policyView("Policy document", document);
 
 const identity = (PolicyArn) => {
@@ -118,12 +124,28 @@ const versions = (PolicyArn) => section("Versions", async () => {
     v.IsDefaultVersion === "true" ? badge("default", "good") : choices(PolicyArn, v.VersionId)]);
 });
 
+// setDefault compares a version with the default version, and switches to it unless the default has changed meanwhile.
+async function setDefault(PolicyArn, VersionId) {
+  const current = await defaultOf(PolicyArn), set = (id, seen) => query("SetDefaultPolicyVersion", { PolicyArn, VersionId: id }, undefined, seen);
+  const documents = await Promise.all([VersionId, current].map(async (id) => escapePolicy(await textOf(PolicyArn, id))));
+  return dialog({
+    title: `Set version ${VersionId} as the default?`, verb: "Set as default", danger: true, again: renew, done: `Version ${VersionId} is the default.`,
+    text: [`It replaces version ${current} immediately, for all holders.`, element("div", { class: "remarks" }, await check("identity", ...documents)),
+      replayOf([{ action: "SetDefaultPolicyVersion", parameters: { PolicyArn, VersionId } }])],
+    run: async () => set(VersionId, await asSeen(current, () => query("GetPolicy", { PolicyArn }), (now) => now.Policy.DefaultVersionId)),
+    undo: async () => {
+      await set(current);
+      tell(`Version ${current} is the default again.`);
+      renew();
+    },
+  });
+}
+
 const choices = (PolicyArn, VersionId) => [
   button("View", async () => dialog({
-    title: `Version ${VersionId}`, text: shown(await textOf(PolicyArn, VersionId)), ...(might("iam:SetDefaultPolicyVersion") ? {
-      verb: "Set as default", again: renew, done: `Version ${VersionId} is the default.`, run: () => query("SetDefaultPolicyVersion", { PolicyArn, VersionId }),
-    } : { verb: "Close", run: () => {} }),
+    title: `Version ${VersionId}`, text: Object.assign(shown(await textOf(PolicyArn, VersionId)), { autofocus: true }), verb: "Close", run: () => {},
   })),
+  might("iam:SetDefaultPolicyVersion") && button("Set as default", () => setDefault(PolicyArn, VersionId)),
   might("iam:DeletePolicyVersion") && risky("Delete", `version ${VersionId}`, "The default version stays. " + undoHint(),
     () => query("DeletePolicyVersion", { PolicyArn, VersionId }), renew),
 ];

@@ -2,7 +2,7 @@
 
 import { list, may, might, query, who } from "../api.js";
 import { finder } from "../finder.js";
-import { asSeen, dialog, risky } from "../form.js";
+import { asSeen, dialog, risky, wrong } from "../form.js";
 import { face } from "../icons.js";
 import { flag } from "../sign.js";
 import { policyView } from "../syntax.js";
@@ -31,6 +31,24 @@ const templates = () => ({
 const trustField = (text, replaces) => ({
   name: "assumeRolePolicyDocument", label: "Trust policy", kind: "trust", value: laidOut(text || Object.values(templates())[0]), replaces, templates: templates(), required: true,
 });
+
+// checkTrust rejects the placeholders of a template, and returns a warning about identity providers that are not registered.
+async function checkTrust(document) {
+  const [placeholder] = /OWNER\/REPOSITORY|NAMESPACE:NAME/.exec(document) || [];
+  if (placeholder) throw wrong("assumeRolePolicyDocument", `Replace ${placeholder} in the trust policy.`);
+  const named = document.match(/arn:aws:iam::\d+:oidc-provider\/[^"]+/g);
+  if (!named || !may("iam:ListOpenIDConnectProviders")) return "";
+  const registered = ((await query("ListOpenIDConnectProviders")).OpenIDConnectProviderList || []).map(({ Arn }) => Arn);
+  const missing = named.find((arn) => !registered.includes(arn));
+  return missing ? `Warning: the identity provider ${tokensOf(missing)} is not registered, so its tokens are rejected.` : "";
+}
+
+// withCheckedTrust saves a trust policy, and adds the warning of checkTrust to the result.
+async function withCheckedTrust(document, save) {
+  const warning = await checkTrust(document), result = await save();
+  return { ...result, told: [result.told, warning].filter(Boolean).join(" ") };
+}
+
 const lasting = (seconds = 3600) => ({
   name: "maxSessionDuration", label: "Maximum session duration (seconds)", type: "number", min: 3600, max: 43200, value: seconds, required: true,
 });
@@ -53,9 +71,9 @@ const create = () => dialog({
     { name: "roleName", label: "Name", required: true }, { name: "description", label: "Description" }, trustField(),
     policiesField, lasting(),
   ],
-  run: (given) => add({
+  run: (given) => withCheckedTrust(given.assumeRolePolicyDocument, () => add({
     RoleName: given.roleName, Description: given.description, AssumeRolePolicyDocument: given.assumeRolePolicyDocument, MaxSessionDuration: given.maxSessionDuration,
-  }, given.policies),
+  }, given.policies)),
 });
 
 // role is the page of one. What it is about is asked for once, and again after a change.
@@ -64,7 +82,9 @@ export function role(RoleName, tab) {
   const describe = async () => {
     const { Role } = await read();
     about.replaceChildren(Role.Description || "Role");
-    tools.replaceChildren(menu("More", suggestButton("role", RoleName), might("iam:UpdateRole") && button("Edit description", () => describing(Role, read)), might("iam:DeleteRole") && risky("Delete", RoleName, loss, () => deleteRole(RoleName), () => go("roles"))));
+    const hadFocus = tools.contains(document.activeElement);
+    tools.replaceChildren(menu("More", suggestButton("role", RoleName), might("iam:UpdateRole") && button("Edit description and duration", () => describing(Role, read)), might("iam:DeleteRole") && risky("Delete", RoleName, loss, () => deleteRole(RoleName), () => go("roles"))));
+    if (hadFocus) tools.querySelector("summary").focus();
     return Role;
   };
   return [head(["roles", "Roles"], face(RoleName, "role"), RoleName, about, might("iam:PutRolePolicy") && button("Grant access", () => give({ kind: "role", name: RoleName }), "main", "plus"), tools), identity(RoleName, describe, read), tabs(["roles", RoleName], {
@@ -101,11 +121,12 @@ const identity = (RoleName, describe, read) => section("Trusted principals", asy
   const Role = await describe(), document = laidOut(decodeURIComponent(Role.AssumeRolePolicyDocument));
   return [element("ul", {}, [JSON.parse(document).Statement].flat().filter(({ Principal }) => Principal).map(trusted)), element("details", {}, element("summary", { class: "note" }, "Policy document"), policyView("Trust policy", document)), facts({ "Maximum session duration": span(Role.MaxSessionDuration), Created: when(Role.CreateDate), ARN: code(Role.Arn) }),
     element("div", { class: "buttons" }, might("iam:UpdateAssumeRolePolicy") && button("Edit trust policy", () => dialog({
-      title: `Trust policy of ${RoleName}`, fields: [trustField(document, document)], verb: "Save", again, done: "Saved. It applies now.",
-      run: async ({ assumeRolePolicyDocument }) => {
+      title: `Trust policy of ${RoleName}`, fields: [trustField(document, document)], verb: "Save", again, done: "The trust policy is saved.",
+      text: "The policy applies to new sessions. Open sessions continue until they expire, or until you revoke them under Sessions.",
+      run: ({ assumeRolePolicyDocument }) => withCheckedTrust(assumeRolePolicyDocument, async () => {
         await confirmSuspensions({ role: RoleName, trust: assumeRolePolicyDocument });
         const seen = await asSeen(Role.AssumeRolePolicyDocument, read, (now) => now.Role.AssumeRolePolicyDocument);
         return query("UpdateAssumeRolePolicy", { RoleName, PolicyDocument: assumeRolePolicyDocument }, undefined, seen);
-      },
+      }),
     })))];
 });

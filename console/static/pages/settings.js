@@ -1,9 +1,10 @@
 // The settings that all nodes and sidecars share.
 
 import { may, v1 } from "../api.js";
-import { asSeen, dialog, form, times, wrong } from "../form.js";
+import { dialog, form, times, wrong } from "../form.js";
 import { settingLabels } from "../settinglabels.js";
 import { facts, number, section, span, tell, title } from "../view.js";
+import { sendOnce } from "../components/outcome.js";
 import { serviceControl } from "../components/servicecontrol.js";
 
 const seconds = (n) => (n ? span(n) : "Never"), count = number;
@@ -53,7 +54,7 @@ function atField(error) {
 }
 
 // save changes settings. If that would stop access keys, it asks first.
-async function save(body, readEtag) {
+async function save(body, seen) {
   const most = 2 ** 32 - 1; // the store cannot read a larger number, and rejects this one with the setting's range
   for (const [name, value] of Object.entries(body)) if (value > most) body[name] = most;
   const send = (options) => v1("PATCH", ["settings"], { body, ...options }).catch(atField);
@@ -62,7 +63,11 @@ async function save(body, readEtag) {
     title: `Expire keys after ${span(body.key_max_age)}?`, text: withLabels(told.replace("Warning: ", "")), verb: "Expire the keys", danger: true, run: () => {},
   });
   if (!isConfirmed) throw new Error("Nothing was saved.");
-  return send({ seen: await readEtag() });
+  const isSaved = async () => {
+    const now = await v1("GET", ["settings"]);
+    return Object.keys(body).every((name) => now[name] === body[name]) && now;
+  };
+  return sendOnce(["settings", seen, body], () => send({ seen }), isSaved);
 }
 
 const group = (about, settings) => section(about, async (_, again) => {
@@ -71,9 +76,13 @@ const group = (about, settings) => section(about, async (_, again) => {
   return form({
     fields: names.map((name) => field(name, current[name], settings[name])), verb: "Save",
     run: async (given) => {
-      const changed = names.filter((name) => String(given[name] || 0) !== String(current[name] || 0)), of = (now) => changed.map((name) => now[name]);
-      const body = Object.fromEntries(changed.map((name) => [name, settings[name][1] ? Number(given[name] || 0) : given[name] === "true"]));
-      const saved = changed.length > 0 && await save(body, () => asSeen(of(current), () => v1("GET", ["settings"]), of));
+      const now = await v1("GET", ["settings"]), valueOf = (name) => (settings[name][1] ? Number(given[name] || 0) : given[name] === "true");
+      const changed = names.filter((name) => valueOf(name) !== now[name]), outdated = changed.find((name) => now[name] !== current[name]);
+      if (outdated) {
+        current[outdated] = now[outdated];
+        throw wrong(outdated, `${settingLabels[outdated]} was changed to ${said(now[outdated], settings[outdated][1])} after you opened this page. To replace that, save again.`);
+      }
+      const saved = changed.length > 0 && await save(Object.fromEntries(changed.map((name) => [name, valueOf(name)])), now.etag);
       tell(["Saved. It applies to all nodes and gateways.", saved.told && withLabels(saved.told)].filter(Boolean).join(" "));
       again();
     },

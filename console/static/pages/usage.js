@@ -19,6 +19,9 @@ const firstAccount = "First account", deleted = " (deleted)";
 const everywhere = () => who.operator && !who.session.account;
 
 export function usage(month, account = "") {
+  if (account && !everywhere() && ![who.account, who.account_name].includes(account)) {
+    return [title("Usage"), note(`The usage of account ${account} is not available in ${who.account_name || "this account"}.`)];
+  }
   const known = months(now()), names = new Map();
   const chosenMonth = element("select", { id: "month" }, known.map((one) => element("option", { value: one, selected: one === month }, inUTC(one, { month: "long", year: "numeric" }))));
   const accounts = element("datalist", { id: "accounts" });
@@ -50,7 +53,7 @@ export function usage(month, account = "") {
   chosenMonth.addEventListener("change", change);
   chosenAccount && chosenAccount.addEventListener("change", change);
   return [
-    title(everywhere() ? "Accounts" : "Usage"), element("div", { class: "search" }, element("label", { for: "month" }, "Month"), chosenMonth,
+    title(everywhere() ? "Accounts" : who.account_name ? `Usage of ${who.account_name}` : "Usage"), element("div", { class: "search" }, element("label", { for: "month" }, "Month"), chosenMonth,
       chosenAccount && element("span", { class: "search" }, element("label", { for: "account" }, "Account"), chosenAccount, accounts)), requests, quotas,
   ];
 }
