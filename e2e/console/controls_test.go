@@ -2,7 +2,6 @@ package console
 
 import (
 	"net/http"
-	"strings"
 	"testing"
 	"time"
 )
@@ -15,7 +14,8 @@ let sent;
 window.fetch = (path, request) => {
 	if (!isChange(path, request)) return real(path, request);
 	sent = path + " " + request.body;
-	return Promise.resolve(new Response('{"error":{"code":"Held","message":"Held."}}', { status: 409 }));
+	const text = path === "/" ? "<E><Code>Held</Code></E>" : '{"error":{"code":"Held"}}';
+	return Promise.resolve(new Response(text, { status: 409 }));
 };
 const send = async () => {
 	sent = undefined;
@@ -100,11 +100,9 @@ func TestNoControlOfAGrantIsIgnored(t *testing.T) {
 		b.see("Already added, with no expiration.")
 		b.press("Add")
 		b.see("Added.")
-		s.has(t, `"staff"`, "user", "show", "dave")
-		for name, want := range map[string]bool{"dave": false, "erin": false, "ivan": true} {
-			if shown := s.doorward(t, "user", "show", name, "--output", "json"); strings.Contains(shown, "2999-01-31") != want {
-				t.Errorf("%s is %s", name, shown)
-			}
+		members := b.call(`query("GetGroup", { GroupName: "staff" }).then(({ Users }) => Users.map((u) => u.UserName + " " + (u.Expires || "never")).join(", "))`)
+		if members != "dave never, erin never, ivan 2999-01-31T12:00:00Z" {
+			t.Errorf("the members are %s", members)
 		}
 	})
 	b.part("a date in the past stops no key", func(t *testing.T) {

@@ -59,7 +59,7 @@ func TestIdentityPagesMatchTheStore(t *testing.T) {
 		b.check("Remove existing expirations")
 		b.press("Add")
 		b.see("Added.")
-		if shown := s.doorward(t, "user", "show", "jane", "--output", "json"); strings.Contains(shown, "2099") {
+		if shown := b.call(`v1("GET", ["users", "jane"]).then(JSON.stringify)`).(string); strings.Contains(shown, "2099") {
 			t.Errorf("the membership still expires: %s", shown)
 		}
 	})

@@ -19,7 +19,8 @@ func TestErrorsNameAndFocusTheirField(t *testing.T) {
 	for _, c := range []struct{ page, prepare, label, value, verb, want string }{
 		{"accounts", `await press("physics"); await press("Edit quotas"); await press("More limits")`, "Access keys per user", "5000", "Save", " must be at most 1,000."},
 		{"accounts", `await press("Create an account"); await fill("Name", "big")`, "Storage quota", "1e12", "Create", " is too large."},
-		{"users/nora", `await press("Set POSIX IDs"); await fill("POSIX user ID", "1")`, "POSIX group ID", "99999999999", "Save", " is out of range."},
+		{"users/nora", `await press("Set POSIX IDs"); await fill("POSIX user ID", "1")`, "POSIX group ID", "99999999999", "Save", " must be at most 4,294,967,295."},
+		{"accounts", `await press("physics"); await press("Edit quotas")`, "Users", "99999999999", "Save", " is out of range."},
 		{"groups/staff", `await press("Rename")`, "New name", "a b", "Rename", " is invalid. It must contain"},
 		{"users", `await press("Add a user"); await fill("Name", "new"); await press("More")`, "Secret key", "short", "Add", ""},
 		{"users/nora", `await press("Set POSIX IDs"); await fill("POSIX user ID", "1")`, "POSIX group ID", "", "Save", ""},

@@ -38,7 +38,7 @@ func TestAnAdministratorKeepsHerOwnAccess(t *testing.T) {
 		const warning = "This changes your own access"
 		for _, c := range [][2]string{
 			{"users/nora", `await press("Disable user")`},
-			{"users/nora", `await press("Delete")`},
+			{"users/nora/sign-in", `await press("Delete")`},
 			{"users/nora", `await press("Policy details"); await press("Detach")`},
 			{"users/nora", `await press("Remove")`},
 			{"users", `await check("Select all"); await press("Disable")`},

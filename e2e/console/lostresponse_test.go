@@ -67,7 +67,7 @@ func TestALostResponseIsRecovered(t *testing.T) {
 			"Added.", "group show old-NAME", "(?s)dave.*erin"},
 		{"create a group", "groups", `await press("Create a group"); await fill("Name", "NAME");` + both, "Create", 3,
 			"The group is created.", "group show NAME", "(?s)readonly.*readwrite"},
-		{"create a role", "roles", `await press("Create a role"); await fill("Name", "NAME"); await check("readonly")`, "Create", 1,
+		{"create a role", "roles", `await press("Create a role"); await fill("Name", "NAME");` + both, "Create", 3,
 			"The role is created.", "role show NAME", "readonly"},
 		{"add a user", "users", `await press("Add a user"); await fill("Name", "NAME"); await fill("Bucket", "photos")`, "Add", 1,
 			"shown only once", "user show NAME", "photos"},

@@ -115,7 +115,7 @@ func TestSmallStepsOnTheIdentityPages(t *testing.T) {
 		s.doorward(t, "policy", "create", "limit", s.file(t, inbox))
 		b.call(`query("PutUserPermissionsBoundary", { UserName: "gina", PermissionsBoundary: "arn:aws:iam::000000000000:policy/limit" })`)
 		b.startAt("users/gina", `await press("Policy details"); await press("Remove"); await press("Remove"); await see("Done.")`)
-		s.doorward(t, "policy", "delete", "limit", "--yes")
+		s.doorward(t, "policy", "delete", "limit")
 	})
 	b.part("a template loses no text, and its placeholders are rejected", func(t *testing.T) {
 		b.startAt("roles", `await press("Create a role"); await fill("Name", "deploy"); await fill("Trust policy", "mine")`)

@@ -46,7 +46,8 @@ export async function allOrNone(items, { list, add, remove }) {
  */
 export const whole = (name, rest, remove) => rest().catch(async (error) => {
   await remove(name).catch(() => {
-    throw new Error(`${name} was created only in part, and could not be deleted. ${error.message}`);
+    const partial = new Error(`${name} was created only in part, and could not be deleted. ${error.message}`);
+    throw Object.assign(partial, { isUnknown: error.isUnknown });
   });
   if (error.isUnknown) error.message += ` ${name} was deleted again.`;
   throw error;

@@ -13,11 +13,12 @@ export const remove = (name) => v1("DELETE", ["roles", name], { parameters: { ca
  * @param {Record<string, any>} role
  * @param {string[]} policies
  */
-export async function add(role, policies) {
-  const made = await sendOnce(role, () => query("CreateRole", role), async (isNew) => {
-    const found = await query("GetRole", { RoleName: role.RoleName });
+export function add(role, policies) {
+  const { RoleName } = role;
+  const find = async (isNew) => {
+    const found = await query("GetRole", { RoleName });
     return isNew(found.Role.CreateDate) && found;
-  });
-  await whole(role.RoleName, () => attach("Role", role.RoleName, policies), remove);
-  return made;
+  };
+  const finish = () => whole(RoleName, () => attach("Role", RoleName, policies), remove);
+  return sendOnce([role, policies], () => query("CreateRole", role), find, finish);
 }

@@ -20,6 +20,8 @@ export const idsOf = ({ uid, gid }) => {
   return uid ? { uid: Number(uid), gid: Number(gid) } : null;
 };
 
+const maxID = 2 ** 32 - 1;
+
 /** @param {{uid?: number | string, gid?: number | string}} record */
 export const idFields = ({ uid, gid } = {}) => [
   {
@@ -27,10 +29,11 @@ export const idFields = ({ uid, gid } = {}) => [
     label: "POSIX user ID",
     type: "number",
     min: 0,
+    max: maxID,
     value: uid,
     hint: "Optional. Only a shared file system uses these IDs, as the owner of the user's files.",
   },
-  { name: "gid", label: "POSIX group ID", type: "number", min: 0, value: gid },
+  { name: "gid", label: "POSIX group ID", type: "number", min: 0, max: maxID, value: gid },
 ];
 
 /**

@@ -49,13 +49,13 @@ const allMembersOf = ({ name, members = [] }) => (members.length < membersShown 
 const create = () => dialog({
   title: "Create a group", verb: "Create", done: "The group is created.", again: (made) => go("groups", made.Group.GroupName),
   fields: [{ name: "groupName", label: "Name", required: true }, policiesField],
-  run: async ({ groupName, policies }) => {
-    const made = await sendOnce(["group", groupName], () => query("CreateGroup", { GroupName: groupName }), async (isNew) => {
-      const found = await query("GetGroup", { GroupName: groupName, MaxItems: 1 });
+  run: ({ groupName: GroupName, policies }) => {
+    const find = async (isNew) => {
+      const found = await query("GetGroup", { GroupName, MaxItems: 1 });
       return isNew(found.Group.CreateDate) && found;
-    });
-    await whole(groupName, () => attach("Group", groupName, policies), remove);
-    return made;
+    };
+    const finish = () => whole(GroupName, () => attach("Group", GroupName, policies), remove);
+    return sendOnce(["group", GroupName, policies], () => query("CreateGroup", { GroupName }), find, finish);
   },
 });
 
