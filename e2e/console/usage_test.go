@@ -70,6 +70,8 @@ func TestTheOperatorsFormsAndLogs(t *testing.T) {
 	b.see("Saved.")
 	s.has(t, `"keys_per_user": 5`, "settings", "show")
 
+	b.visit("#/s3-requests?log=/payroll")
+	b.see("Enter a whole bucket name")
 	b.visit("#/s3-requests?log=q1.pdf")
 	b.see("Enter a whole bucket name")
 	b.run(`const user = await field("User name"), list = user.closest("section"), old = list.lastChild.firstChild;
