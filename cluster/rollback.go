@@ -56,7 +56,11 @@ func (n *store) previousPosition(ctx context.Context) (was raft.Position) {
 	if !is.Forgot(was) {
 		return raft.Position{Term: led}
 	}
-	n.log.Error("the disk of this node was rolled back to an older copy", "node", n.ID(), "is_at", is.Last, "was_at", was.Last, "is_in_term", is.Term, "was_in_term", was.Term)
+	// The others may report a position that this node has reached during the query. Its vote stays restricted even then, because a
+	// rolled-back node can also have caught up in part.
+	if n.raft.Position().Forgot(was) {
+		n.log.Error("the disk of this node was rolled back to an older copy", "node", n.ID(), "is_at", is.Last, "was_at", was.Last, "is_in_term", is.Term, "was_in_term", was.Term)
+	}
 	return was.Furthest(others)
 }
 

@@ -1,9 +1,13 @@
 package clustertest
 
 import (
+	"bytes"
+	"log/slog"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -55,4 +59,45 @@ func TestAPeerThatIsDownDoesNotDelayAnElection(t *testing.T) {
 			})
 		})
 	}
+}
+
+// rollbackCounter is a log that counts the reports of a rolled-back disk.
+type rollbackCounter struct{ atomic.Int32 }
+
+func (c *rollbackCounter) Write(line []byte) (int, error) {
+	if bytes.Contains(line, []byte("was rolled back to an older copy")) {
+		c.Add(1)
+	}
+	return len(line), nil
+}
+
+func TestOnlyARolledBackDiskIsLogged(t *testing.T) {
+	var reports rollbackCounter
+	tune := func(c *cluster.Config) {
+		c.Logger = slog.New(slog.NewTextHandler(&reports, nil))
+		c.ReconcileEvery, c.MeetEvery = 50*time.Millisecond, 50*time.Millisecond
+	}
+	within(t, 3, tune, func(t *testing.T, w *World) {
+		leader := w.Leader()
+		restarted, slow := w.Others(leader)[0], w.Others(leader)[1]
+		restarted.Stop()
+		disk := restarted.Copy()
+		leader.MustCreate("missed")
+		w.net.Delay(restarted.host, slow.host, 200*time.Millisecond) // the node catches up before this peer responds
+		restarted.start()
+		time.Sleep(noticed)
+		if reports.Load() != 0 {
+			t.Error("an orderly restart is logged as a rollback")
+		}
+
+		w.net.Delay(restarted.host, slow.host, 0)
+		restarted.Stop()
+		restarted.PutBack(disk)
+		w.Cut(restarted, leader)
+		restarted.start()
+		time.Sleep(noticed)
+		if reports.Load() == 0 {
+			t.Error("a rollback is not logged")
+		}
+	})
 }
