@@ -84,7 +84,7 @@ func (c *checker) checkEachHost() {
 // describeDelay describes a host that is older than this release. Its level is zero if no node has seen it.
 func describeDelay(s *nodeapi.Sidecar) health.Finding {
 	if 0 < s.Level && s.Level < iam.MinimumLevel {
-		return health.HostDelaysUpgrade.New("its version %s is before the previous release, so upgraded nodes reject it: upgrade it before the other nodes", s.Version)
+		return health.HostTooOld.New("its version %s is before the previous release, so upgraded nodes reject it: upgrade it before the other nodes", s.Version)
 	}
 	return health.HostDelaysUpgrade.New("it delays cluster version %d, because its version is %s", wire.FeatureLevel, cmp.Or(s.Version, "unknown"))
 }
@@ -97,6 +97,9 @@ func (c *checker) diagnoseHost(s *nodeapi.Sidecar) []health.Finding {
 		effect := "its requests fail"
 		if s.Until.After(c.now) {
 			effect = "it serves its last state, without later revocations, until " + until + " at most"
+		}
+		if s.TooOld != "" {
+			return []health.Finding{health.HostTooOld.New("its version is %s, and the node responds %q; %s", cmp.Or(s.Version, "unknown"), s.TooOld, effect)}
 		}
 		f = health.HostRejected.New("rejected, because it joined after the restored state or was removed; %s", effect).WithArg(c.chooseTokenKind())
 	case !s.Connected && s.Until.After(c.now):

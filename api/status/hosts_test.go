@@ -6,16 +6,14 @@ import (
 
 	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/health"
 )
 
 func TestOnlyAHostBelowTheFloorIsCalledRejected(t *testing.T) {
-	for level, want := range map[uint16]string{
-		0:                    "delays cluster version",
-		iam.MinimumLevel:     "delays cluster version",
-		iam.MinimumLevel - 1: "upgraded nodes reject it",
-	} {
-		if got := describeDelay(&nodeapi.Sidecar{Level: level}).Cause; !strings.Contains(got, want) {
-			t.Errorf("level %d: got %q, want %q", level, got, want)
+	for level, want := range map[uint16]health.Severity{0: health.Note, iam.MinimumLevel: health.Note, iam.MinimumLevel - 1: health.Warning} {
+		got := describeDelay(&nodeapi.Sidecar{Level: level})
+		if got.Condition.Severity != want || strings.Contains(got.Cause, "upgraded nodes reject it") != (want == health.Warning) {
+			t.Errorf("level %d: got %v, want severity %v", level, got, want)
 		}
 	}
 }

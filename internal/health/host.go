@@ -12,7 +12,7 @@ var (
 		Code: "host_disconnected", Component: Host, Severity: Warning,
 		Title:   "An S3 host is not connected",
 		Summary: "Changes and revocations do not reach it.",
-		Remedy:  "Start Doorward on that host, or fix its network. Upgrade it if it runs a build before the previous release. If the store was restored from before a rotation of its certificate authority, the host needs a new join token. If the host is retired and has a join token, delete the token.",
+		Remedy:  "Start Doorward on that host, or fix its network. If the store was restored from before a rotation of its certificate authority, the host needs a new join token. If the host is retired and has a join token, delete the token.",
 		Command: "doorward cluster token list",
 	})
 	HostDelaysUpgrade = declare(Condition{
@@ -20,6 +20,12 @@ var (
 		Title:   "An S3 host delays the new cluster version",
 		Summary: "The features of the new release are not in effect yet.",
 		Remedy:  "Upgrade that host. A host that is not connected counts until max_staleness has passed, or its join token is deleted.",
+	})
+	HostTooOld = declare(Condition{
+		Code: "host_too_old", Component: Host, Severity: Warning,
+		Title:   "An S3 host is too old for the store",
+		Summary: "Nodes of this release reject it, so changes and revocations do not reach it.",
+		Remedy:  "Upgrade that host.",
 	})
 	HostRejected = declare(Condition{
 		Code: "host_rejected", Component: Host, Severity: Warning,

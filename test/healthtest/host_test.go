@@ -9,6 +9,8 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cluster"
+	"github.com/doorward/doorward/cluster/mesh"
+	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/embed"
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
@@ -65,6 +67,25 @@ var hostRows = []row{{
 		}
 	},
 	want: conditions{health.HostDisconnected, health.HostDelaysUpgrade},
+}, {
+	name: "a gateway runs a build before the previous release",
+	cause: func(s *site) func() {
+		old := s.newGateway("old")
+		old.start()
+		time.Sleep(10 * time.Second)
+		old.stop()
+		conn, err := mesh.SidecarDialer(old.name, pki.FilesIn(old.member.State), old.member.Carrier)(s.t.Context(), old.member.Nodes[0])
+		s.must(err)
+		defer conn.Close()
+		hello, err := wire.AppendFrame(nil, wire.Subscribe{Name: old.name, Version: "0.22.0", Level: iam.MinimumLevel - 1})
+		s.must(err)
+		_, err = conn.Write(hello)
+		s.must(err)
+		_, err = wire.NewFrameReader(conn).Read()
+		s.must(err)
+		return old.start
+	},
+	want: conditions{health.HostTooOld},
 }, {
 	name: "a gateway is cut off for longer than max_staleness",
 	cause: func(s *site) func() {
