@@ -81,6 +81,7 @@ type Host struct {
 	authorizer *sidecar.Authorizer
 	wake       chan struct{} // capacity 1: the store's authorities may be others
 	heeded     pki.Trust     // those that it was said of last
+	restored   chan struct{} // see SavedStateRead
 
 	nodesWriter, unreportedWriter, usageWriter durable.Background
 
@@ -110,7 +111,7 @@ func Open(ctx context.Context, config Config) (*Host, error) {
 		return nil, fmt.Errorf("state directory: %w", err)
 	}
 	removeLeftovers(config.State)
-	h := &Host{config: config, lock: lock, wake: make(chan struct{}, 1)}
+	h := &Host{config: config, lock: lock, wake: make(chan struct{}, 1), restored: make(chan struct{})}
 	if err = h.join(ctx); err == nil {
 		err = h.open()
 	}
@@ -196,9 +197,27 @@ func (h *Host) open() (err error) {
 	if rules.Keep != nil {
 		rules.Refused = &sidecar.KeepConfig{Path: filepath.Join(c.State, "refused"), Key: rules.Keep.Key}
 	}
+	h.watchSavedState(&rules)
 	h.authorizer, err = sidecar.New(rules, h.source)
 	return err
 }
+
+func (h *Host) watchSavedState(rules *sidecar.Config) {
+	if rules.Keep == nil {
+		close(h.restored)
+		return
+	}
+	report := rules.Events.Kept
+	rules.Events.Kept = func(index iam.Index, age time.Duration, err error) {
+		if report != nil {
+			report(index, age, err)
+		}
+		close(h.restored)
+	}
+}
+
+// SavedStateRead returns a channel that is closed when [Host.Run] has read the saved state, or has found none that it can use.
+func (h *Host) SavedStateRead() <-chan struct{} { return h.restored }
 
 // Authorizer answers requests. It is safe for concurrent use.
 func (h *Host) Authorizer() *sidecar.Authorizer { return h.authorizer }

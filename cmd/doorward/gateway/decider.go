@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -61,9 +60,6 @@ func newSocketDecider(s *config.Gateway, log *slog.Logger) (*decider, error) {
 	}, nil
 }
 
-// firstViewTimeout is the maximum time that startup waits for the first state from the store.
-const firstViewTimeout = time.Second
-
 func newEmbeddedDecider(ctx context.Context, s *config.Gateway, p follow.Process) (*decider, error) {
 	counters := metrics.New(nil)
 	follower := s.Follower()
@@ -74,9 +70,7 @@ func newEmbeddedDecider(ctx context.Context, s *config.Gateway, p follow.Process
 	counters.Of(host.Authorizer())
 	counters.Certified = host.Certified
 	part := service.Start("sidecar", host.Run)
-	first, cancel := context.WithTimeout(ctx, firstViewTimeout)
-	defer cancel()
-	if err := host.Authorizer().Wait(first, 0); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+	if err := follow.AwaitFirstView(ctx, host); err != nil {
 		return nil, errors.Join(err, part.Stop())
 	}
 	return &decider{

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
-	"time"
 
 	"github.com/doorward/doorward/cmd/doorward/config"
 	"github.com/doorward/doorward/embed"
@@ -40,9 +39,6 @@ type Process struct {
 
 // CheckFlag has the command say whether it could start, and no more.
 const CheckFlag = "--check"
-
-// firstView is how long the sockets stay closed for want of a view.
-const firstView = time.Second
 
 // Run serves until ctx is done or a part fails. The settings are complete and valid. At
 // SIGUSR2 it ends too, and the program begins anew in this process, as it then is, with
@@ -108,11 +104,7 @@ func serve(ctx context.Context, settings *config.Sidecar, p Process, r *reload) 
 	sockets.Frontend.Ready = host.Ready
 	sockets.Frontend.Metrics = counters.Handler(frontend.NewGauge(host.Authorizer(), host.Ready, p.Drift.Findings))
 	debugsocket.Publish(ctx, debugsocket.Sidecar, frontend.New(sockets.Frontend, host.Authorizer()))
-	// Who asked while nobody ran, because the sockets are held, is not answered 503 for
-	// what the sidecar will know in a moment. Without a store it answers so, and says why.
-	first, cancel := context.WithTimeout(ctx, firstView)
-	_ = host.Authorizer().Wait(first, 0)
-	cancel()
+	_ = AwaitFirstView(ctx, host) // r.wait returns if ctx is done
 	open := sockets.Open(host.Authorizer())
 	defer closing(open.Stop)
 
