@@ -171,7 +171,12 @@ func (w *plannedItem) holding(ref iam.Ref, policies []string, inline []portable.
 	}
 	for _, p := range inline {
 		w.ask("Put"+word(ref.Kind)+"Policy", form.Values{entity.ParameterOf[ref.Kind]: ref.Name, "PolicyName": p.Name})
-		if e, err := entity.Lookup(w.Call, ref.Kind, ref.Name); w.check(err) && !says(e.Inline, p) {
+		e, err := entity.Lookup(w.Call, ref.Kind, ref.Name)
+		if !w.check(err) {
+			continue
+		}
+		p = w.keepGrantExpiration(e.Inline, p)
+		if !says(e.Inline, p) {
 			w.lint(entity.DraftInline(e.Inline, p.Name, string(p.Document)))
 			w.change("inline policy "+p.Name, iam.PutInlinePolicy{On: ref, Policy: iam.InlinePolicy{Name: p.Name, Document: string(p.Document)}})
 		}

@@ -2,9 +2,11 @@ package importexport
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/portable"
+	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -41,6 +43,27 @@ func (w *plannedItem) compareExpiration(has bool, is iam.Time, name string, want
 		return false, false
 	}
 	return is != 0 || wanted.at != 0, !has || is != wanted.at
+}
+
+// keepGrantExpiration gives a grant that specifies no expiration that of the stored policy with its name. It returns other policies
+// unchanged.
+func (w *plannedItem) keepGrantExpiration(stored []iam.InlinePolicy, p portable.Inline) portable.Inline {
+	at := slices.IndexFunc(stored, func(q iam.InlinePolicy) bool { return q.Name == p.Name })
+	if at < 0 || p.Permanent {
+		return p
+	}
+	expires := policy.Ends(stored[at].Document)
+	if expires == "" {
+		return p
+	}
+	g, isGrant := policy.RecognizeGrant(p.Name, string(p.Document))
+	if !isGrant || g.Expires != "" {
+		return p
+	}
+	g.Expires = expires
+	p.Document = portable.Text(policy.EscapeTyped(g.Document()))
+	w.note(fmt.Sprintf("%s keeps its current expiration, %s; write `expires: never` in the grant to remove it", p.Name, expires))
+	return p
 }
 
 func formatExpiration(t iam.Time) string {

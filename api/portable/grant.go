@@ -15,8 +15,10 @@ type Grant struct {
 	Bucket  string   `json:"bucket"`
 	Prefix  nonEmpty `json:"prefix,omitempty"`
 	Access  []string `json:"access"`
-	Expires nonEmpty `json:"expires,omitempty"` // a date or an RFC 3339 time, which may be past
+	Expires nonEmpty `json:"expires,omitempty"` // "never", or a date or an RFC 3339 time, which may be past
 }
+
+const never = "never"
 
 // nonEmpty is a restriction that can be omitted but not left empty, because a template's unset variable would then widen access.
 type nonEmpty string
@@ -40,7 +42,7 @@ func ExpandGrants(list []Inline, grants []Grant) ([]Inline, error) {
 			if slices.ContainsFunc(list, func(other Inline) bool { return other.Name == p.Name }) {
 				return nil, fmt.Errorf("grants: %s on %s is also in another grant, or in the inline policy %s: remove one of them", g.Access[i], g.Path(), p.Name)
 			}
-			list = append(list, Inline{p.Name, Text(policy.EscapeTyped(p.Document))})
+			list = append(list, Inline{Name: p.Name, Document: Text(policy.EscapeTyped(p.Document)), Permanent: short.Expires == never})
 		}
 	}
 	return list, nil
@@ -48,7 +50,7 @@ func ExpandGrants(list []Inline, grants []Grant) ([]Inline, error) {
 
 func (short Grant) parse() (policy.Grant, error) {
 	g, err := policy.NewGrant(short.Bucket, string(short.Prefix), short.Access)
-	if err != nil || short.Expires == "" {
+	if err != nil || short.Expires == "" || short.Expires == never {
 		return g, err
 	}
 	for _, layout := range []string{time.RFC3339, time.DateOnly} {
@@ -57,7 +59,7 @@ func (short Grant) parse() (policy.Grant, error) {
 			return g, nil
 		}
 	}
-	return g, fmt.Errorf("expires %q is not an absolute time: write it as in 2027-01-31 or 2027-01-31T18:00:00Z", short.Expires)
+	return g, fmt.Errorf("expires %q is not an absolute time: write it as in 2027-01-31 or 2027-01-31T18:00:00Z, or write never", short.Expires)
 }
 
 // extractGrants is the inverse of [ExpandGrants]. Grants that differ only in their access are merged.
