@@ -45,6 +45,13 @@ func (c *Request) checkExpiryEscape(effects []effect.Effect, after *state.View, 
 	if o.end != 0 {
 		o.before, o.after = c.reach(p, c.View, o.end), c.reach(p, after, o.end)
 	}
+	if err := o.checkAll(effects); err != nil || o.end == 0 {
+		return err
+	}
+	return o.checkHeldSessions(effects, after)
+}
+
+func (o *expiryCheck) checkAll(effects []effect.Effect) error {
 	for i := range effects {
 		if err := o.check(&effects[i]); err != nil {
 			return err
