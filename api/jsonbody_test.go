@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/api/portable"
 )
 
 func TestAnInvalidBodyIsRejectedWithItsPlaceAndWithoutItsValues(t *testing.T) {
@@ -29,4 +31,22 @@ func TestABodyCanHaveNamesInAnotherLetterCase(t *testing.T) {
 	w := newWorld(t)
 	w.mustJSON(w.root, "POST", "/v1/users", `{"NAME": "ann"}`)
 	w.must(w.root, "GetUser", "UserName", "ann")
+}
+
+func TestASecretThatIsNotUnicodeIsRejected(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.user("ann")
+	for _, secret := range []string{"P\xe4ssword-1", `P\udce4ssword-1`} {
+		for path, body := range map[string]string{
+			"/v1/users":  `{"name":"bob","secret_key":"` + secret + `"}`,
+			"/v1/import": `{"format":"` + portable.Format + `","users":[{"name":"ann","secret_key":"` + secret + `"}]}`,
+		} {
+			if a := w.json(w.root, "POST", path, body); a.status != 400 || !strings.Contains(a.message, "UTF-8") || strings.Contains(a.body, "ssword") {
+				t.Errorf("%s with %q: %d %s", path, secret, a.status, a.body)
+			}
+		}
+	}
+	w.mustJSON(w.root, "PUT", "/v1/users/ann/secret-key", `{"secret_key":"Pässword-\ud83d\ude00"}`)
+	w.must(credentials{id: "ann", secret: "Pässword-😀"}, "GetCallerIdentity")
 }

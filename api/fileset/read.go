@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/tailscale/hujson"
 
@@ -263,6 +264,9 @@ func (s *set) secret(of string, value *string) error {
 	if name, ok := strings.CutPrefix(*value, "env:"); ok {
 		if *value = s.getenv(name); *value == "" {
 			return fmt.Errorf("the secret of %s: the variable %s is not set", of, name)
+		}
+		if !utf8.ValidString(*value) {
+			return fmt.Errorf("the secret of %s: the variable %s is not valid UTF-8", of, name)
 		}
 		s.look(of, *value)
 		return nil

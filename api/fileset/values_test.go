@@ -18,3 +18,12 @@ func TestAFileWithTooManyValuesIsRejectedBeforeParsing(t *testing.T) {
 		}
 	}
 }
+
+func TestASecretInAVariableMustBeUTF8(t *testing.T) {
+	dir := folder(t, map[string]string{"a.yaml": "users: [{name: ann, secret_key: env:SECRET}]"})
+	for secret, isValid := range map[string]bool{"Pässword-1": true, "P\xe4ssword-1": false} {
+		if _, err := Read(dir, func(string) string { return secret }, nil); err == nil != isValid {
+			t.Errorf("%q: %v", secret, err)
+		}
+	}
+}

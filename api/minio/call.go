@@ -142,6 +142,9 @@ func (r *Request) decode(into any) error {
 	if err := textfile.Unmarshal(r.Body, into, jsontext.AllowDuplicateNames(true)); err != nil {
 		return iam.Errorf(badJSON, "The body is not the expected JSON object: %w.", err)
 	}
+	if !textfile.IsUnicode(r.Body) {
+		return iam.Errorf(badJSON, "The body has a string that is not valid UTF-8.")
+	}
 	return nil
 }
 

@@ -38,6 +38,12 @@ func CheckJSON(text []byte) error {
 	return checkSyntax(text, locateIn(text, 0))
 }
 
+// IsUnicode reports whether the strings of a valid JSON text have no invalid UTF-8 and no half of a surrogate pair. [Unmarshal]
+// replaces both with U+FFFD, and so would change a secret.
+func IsUnicode(text []byte) bool {
+	return jsontext.Value(text).IsValid(jsontext.AllowDuplicateNames(true))
+}
+
 // Unmarshal decodes text as package encoding/json does, but rejects a duplicate name whose values would be merged. An error
 // has the position and the remedy, and quotes no value, which can be a secret.
 func Unmarshal(text []byte, into any, options ...json.Options) error {
