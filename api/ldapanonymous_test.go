@@ -62,7 +62,7 @@ func TestADenyNeedsVisibleMembers(t *testing.T) {
 	w.want(attach(slapdtest.BobDN, "closed"), 200, "")
 	w.want(attach("cn=empty,"+compat, "closed"), 200, "")
 	for _, dn := range []string{slapdtest.StaffDN, slapdtest.OuterDN} { // with and without a stored mapping
-		if a := attach(dn, "closed"); a.status != 400 || !strings.Contains(a.message, "ldap.lookup_dn") {
+		if a := attach(dn, "closed"); a.status != 400 || !strings.Contains(a.message, "ldap.lookup_dn") || !strings.Contains(a.message, "add a member") {
 			t.Errorf("%s: %d %s", dn, a.status, a.body)
 		}
 	}

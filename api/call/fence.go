@@ -43,6 +43,12 @@ func (c *Call) mayRepeatRevocation() bool {
 // committed its follow-up steps.
 func (c *Call) finalIndex() iam.Index { return max(c.Index, c.settledAt) }
 
+// AwaitNewestChanges makes the response also wait until sidecars have the commands that the node has committed after the call's own.
+func (c *Call) AwaitNewestChanges() {
+	c.settledAt = c.Node.Store.View().Index()
+	c.needsFence = true
+}
+
 // reportChange sets the response headers of a call that changed something, or found that there was nothing left to change.
 func (c *Call) reportChange(header http.Header) {
 	switch {

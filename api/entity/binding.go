@@ -32,6 +32,14 @@ func isRelinked(users []*iam.User, g *iam.Group) bool {
 	return g.UUID != "" && slices.ContainsFunc(users, func(u *iam.User) bool { return u.UUID == g.UUID || slices.Contains(u.Linked, g.UUID) })
 }
 
+// IsInEntry reports whether a person is a member of the entry of a mapping, or is that entry.
+func IsInEntry(v *state.View, g *iam.Group, person ldap.Person) bool {
+	mapped := ldap.Folded(g.DN)
+	isMapped := func(dn string) bool { return ldap.Folded(dn) == mapped }
+	return isMapped(person.DN) || slices.ContainsFunc(person.Groups, isMapped) || g.UUID != "" && slices.Contains(person.IDs, g.UUID) ||
+		isRelinked(v.UsersKnownAs(g.Account, person.ID()), g)
+}
+
 // LocateMapping is [ldap.Directory.Locate] for the entry of a mapping. It also finds a relinked entry that was moved.
 func LocateMapping(ctx context.Context, directory nodeapi.Directory, v *state.View, g *iam.Group) (ldap.Entry, error) {
 	entry, err := directory.Locate(ctx, g.DN, g.UUID)

@@ -55,6 +55,20 @@ func Folded(dn string) string {
 	return strings.ToLower(dn)
 }
 
+// FindSpelling returns the DN of a list that differs from dn at most in spaces and in the case of any letter, or else dn.
+func FindSpelling(list []string, dn string) string {
+	parsed, err := ldap.ParseDN(dn)
+	if err != nil || slices.ContainsFunc(list, func(text string) bool { return Folded(text) == Folded(dn) }) {
+		return dn
+	}
+	for _, text := range list {
+		if other, err := ldap.ParseDN(text); err == nil && other.EqualFold(parsed) {
+			return text
+		}
+	}
+	return dn
+}
+
 // resolve looks up the mapped DNs that have not been found yet, and returns those that
 // still are not.
 func (d *Directory) resolve(conn *ldap.Conn) (missing []string) {

@@ -1,0 +1,111 @@
+package ldapsync
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/doorward/doorward/api/ancestry"
+	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/ldap"
+	"github.com/doorward/doorward/api/settle"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/iam"
+)
+
+// memberLookupTime is how long a call waits for the directory to show the members of an entry.
+const memberLookupTime = 20 * time.Second
+
+// Attach is [entity.AttachToEntry]. A policy with a Deny reaches the entry's members before the call returns.
+func Attach(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
+	g, err := entity.AttachToEntry(c, in)
+	if err == nil && settle.MayAllowMore(c.View, nil, []iam.ARN{in.Policy}) {
+		updateMembers(c, g)
+	}
+	return nil, err
+}
+
+// Detach is [entity.DetachFromEntry]. The entry's members lose the policy before the call returns.
+func Detach(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
+	g, err := entity.DetachFromEntry(c, in)
+	if err == nil {
+		updateMembers(c, g)
+	}
+	return nil, err
+}
+
+// updateMembers applies a committed change of a mapping to the members of its entry. It continues if the caller leaves.
+func updateMembers(c *call.Call, g *iam.Group) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context), call.LongCall)
+	defer cancel()
+	lookupCtx, cancelLookups := context.WithTimeout(ctx, memberLookupTime)
+	defer cancelLookups()
+	check := newCheck(lookupCtx, c.Node, g.Account, c.Node.Now())
+	err := errNoSettings
+	if check.directory != nil {
+		err = check.checkMembers(g)
+		check.ctx = ctx // the members that were found are saved in any case
+		err = errors.Join(err, check.apply())
+	}
+	c.AwaitNewestChanges()
+	if err != nil {
+		c.Node.Log.Warn("the check of LDAP users is incomplete", slog.String("dn", g.DN), slog.Any("error", err))
+		c.Warnings = append(c.Warnings, "The change is saved, but not all members of the entry could be updated. They may keep their access until the next directory check. "+
+			"Run it with `doorward ldap check`.")
+	}
+}
+
+var errUnconfirmedMember = errors.New("the directory does not confirm a member")
+
+// checkMembers selects the changes for the users and sessions that the directory shows in an entry. None is held back, because the
+// administrator has caused it, and no accident of the directory.
+func (c *directoryCheck) checkMembers(g *iam.Group) error {
+	var users, signedIn []*iam.User
+	for u := range c.view.Users(c.account, "") {
+		if u.DN != "" {
+			users = append(users, u)
+		}
+	}
+	sessions := slices.DeleteFunc(slices.Collect(c.view.SessionsOf(iam.Ref{Account: c.account, Kind: iam.KindRoot})), func(s *iam.Session) bool {
+		return s.Entry() == "" || s.Expires <= c.began
+	})
+	for _, s := range sessions {
+		signedIn = append(signedIn, c.userOf(s))
+	}
+	c.prefetch(slices.Concat(users, signedIn))
+	var failure error
+	isOutside := func(u *iam.User) bool {
+		person, err := c.find(u.Name)
+		if err != nil && !errors.Is(err, ldap.ErrRefused) {
+			failure = cmp.Or(failure, err)
+		}
+		return err != nil || entity.CompareEntry(u, person) == iam.Different || !entity.IsInEntry(c.view, g, person)
+	}
+	c.checkUsers(slices.DeleteFunc(users, isOutside))
+	for i := range c.changed {
+		now := &c.changed[i]
+		if was, _ := c.view.User(now.Account, now.Name); !was.Left && now.SuspendedFor() == iam.NoPolicy { // which would count as an absence
+			*now = c.withoutAccess(was, iam.PolicyDetached)
+		}
+	}
+	for i, s := range sessions {
+		if !isOutside(signedIn[i]) {
+			c.checkMemberSession(s, signedIn[i])
+		}
+	}
+	if failure == nil && c.oldest < c.began {
+		return errUnconfirmedMember
+	}
+	return failure
+}
+
+func (c *directoryCheck) checkMemberSession(s *iam.Session, u *iam.User) {
+	if now, isKnown := c.refresh(u, c.evaluate(u)); isKnown && (now.Left || settle.MayAllowMore(c.view, s.PolicyARNs, now.Attached)) {
+		c.revoked[s.Key] = true
+		c.holders = append(c.holders, new(ancestry.HolderOf(s)).Identifiers()...)
+	}
+}
