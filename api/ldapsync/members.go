@@ -32,7 +32,7 @@ func Attach(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
 // Detach is [entity.DetachFromEntry]. The entry's members lose the policy before the call returns.
 func Detach(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
 	g, err := entity.DetachFromEntry(c, in)
-	if err == nil {
+	if g != nil { // a user who cannot be changed spares no other
 		updateMembers(c, g)
 	}
 	return nil, err
