@@ -14,9 +14,9 @@ const statement = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Actio
 var whole = Document{
 	Format:   Format,
 	Policies: []Policy{{Name: "p", Path: "/x/", Document: statement, Tags: []Tag{{"k", "v"}}}},
-	Groups:   []Group{{Name: "g", Policies: []string{"p"}, Inline: []Inline{{"own", statement}}}},
-	Roles:    []Role{{Name: "r", Trust: statement, MaxSession: 3600, Inline: []Inline{{"own", statement}}}},
-	Users:    []User{{Name: "u", POSIX: IDs(1, 2), Groups: []string{"g"}, Inline: []Inline{{"own", statement}}, Keys: []Key{{ID: "K"}}}},
+	Groups:   []Group{{Name: "g", Policies: []string{"p"}, Inline: []Inline{{Name: "own", Document: statement}}}},
+	Roles:    []Role{{Name: "r", Trust: statement, MaxSession: 3600, Inline: []Inline{{Name: "own", Document: statement}}}},
+	Users:    []User{{Name: "u", POSIX: IDs(1, 2), Groups: []string{"g"}, Inline: []Inline{{Name: "own", Document: statement}}, Keys: []Key{{ID: "K"}}}},
 	ServiceAccounts: []ServiceAccount{
 		{ID: "S", Secret: "s", Parent: "u", Policy: statement}, {ID: "T", Secret: "t", Parent: "u"},
 	},
@@ -49,7 +49,7 @@ func TestReleasedFormsAreRead(t *testing.T) {
 	want := Document{
 		Format:   Format,
 		Policies: []Policy{{Name: "p", Path: "/", Document: `{"Version":"2012-10-17"}`}},
-		Groups:   []Group{{Name: "g", Inline: []Inline{{"own", "{ }"}}}},
+		Groups:   []Group{{Name: "g", Inline: []Inline{{Name: "own", Document: "{ }"}}}},
 		Roles:    []Role{{Name: "r", Trust: "{}", MaxSession: 3600}},
 	}
 	var got Document
