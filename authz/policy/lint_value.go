@@ -43,15 +43,11 @@ func (l *linter) findImpossibleValues(c *Condition, path string) {
 // aws:PrincipalArn, that is only the name of the user or role.
 func (c *Condition) correctValue(value string) (correction, right string) {
 	key, _ := KeyOf(c.Key.Value)
-	_, session, isSession := strings.Cut(value, ":assumed-role/")
 	switch trimmed := strings.Trim(value, " "); {
 	case trimmed != value && trimmed != "*" && c.isOnTag(): // "* " finds the tags that have such a space
 		return trimmed, "remove the spaces, or if tags have them, list the value both with and without them"
-	case key == PrincipalARN && isSession:
-		role, _, _ := strings.Cut(session, "/")
-		return role, "a session has the ARN of its role, arn:aws:iam::ACCOUNT:role/NAME"
-	case key == PrincipalARN && !strings.ContainsAny(value, ":*?$"):
-		return value, "use an ARN, such as arn:aws:iam::ACCOUNT:user/NAME"
+	case principalForms[key] != nil && !c.mayMatchForm(value, principalForms[key]):
+		return correctPrincipal(key, value)
 	case possibleValues[key] == nil, strings.Contains(value, "${"):
 		return "", ""
 	case slices.ContainsFunc(possibleValues[key], func(possible string) bool { return c.matchesText(value, possible) }):
