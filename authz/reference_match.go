@@ -188,16 +188,35 @@ func lowerASCII(s string) string {
 // value matches nothing; in NotResource that would widen an Allow, which then
 // does not apply.
 func (m *matcher) resource() (truth, Facts) {
+	r := m.request
+	result, missing := m.resourceNamed(r.Resource)
+	if m.statement.Effect != policy.Deny {
+		return result, missing
+	}
+	for _, arn := range policy.ListDeniableARNs(r.Action, r.Resource, r.Bucket) {
+		t, facts := m.resourceNamed(arn)
+		if m.statement.Resources.Not { // it spares a bucket that it names in either form
+			result = min(result, t)
+		} else {
+			result = max(result, t)
+		}
+		missing |= facts
+	}
+	return result, missing
+}
+
+// resourceNamed is [matcher.resource] for one ARN of the resource.
+func (m *matcher) resourceNamed(resource string) (truth, Facts) {
 	e := m.statement.Resources
 	if !e.Present() {
 		return yes, 0
 	}
 	matched, missing := no, Facts(0)
 	for _, entry := range e.List {
-		if !e.Not && hasOtherPrefix(entry.Value, m.request.Resource) {
+		if !e.Not && hasOtherPrefix(entry.Value, resource) {
 			continue
 		}
-		t, facts, valueless := m.resourceEntry(entry.Value)
+		t, facts, valueless := m.resourceEntry(entry.Value, resource)
 		if e.Not && m.statement.Effect == policy.Allow {
 			if valueless {
 				return no, 0
@@ -240,12 +259,11 @@ func (m *matcher) requiredFacts(entry string) (missing Facts) {
 // write arn:aws:s3:::* for it (S3 user guide, "Policy actions for Amazon S3").
 const listAllMyBuckets = "s3:listallmybuckets"
 
-func (m *matcher) resourceEntry(entry string) (t truth, missing Facts, valueless bool) {
+func (m *matcher) resourceEntry(entry, resource string) (t truth, missing Facts, valueless bool) {
 	if entry == "*" {
 		return yes, 0, false
 	}
 	pattern := segments(entry)
-	resource := m.request.Resource
 	allBuckets := resource == "*" && lowerASCII(m.request.Action) == listAllMyBuckets
 	if allBuckets {
 		resource = "arn:aws:s3:::*"

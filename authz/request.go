@@ -67,6 +67,9 @@ type Request struct {
 	// Resource is an ARN, or "*" for an action on no particular resource. Its
 	// text is literal: "*" and "?" in it are ordinary characters.
 	Resource string
+	// Bucket is the bucket on which a doorward: permission acts, if Resource is not its ARN. Only a Deny matches it. Sidecars decide no
+	// such permission, so [CompiledPolicies] know a bucket only by Resource.
+	Bucket string
 	// ResourceAccount owns the resource. Empty means the caller's account.
 	ResourceAccount iam.AccountID
 	// Context holds every condition key of the request; nil is an empty context.

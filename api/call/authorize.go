@@ -107,6 +107,7 @@ func (c *Authorization) decideFor(who *authz.Identity, permission string, t Targ
 		Principal:       who.Principal,
 		Action:          permission,
 		Resource:        string(t.ARN),
+		Bucket:          t.Bucket,
 		ResourceAccount: c.EvaluatedOwner(c.Caller.OwnerOf(c.View, t.ARN)),
 		Context:         c.conditions(permission, t),
 	})

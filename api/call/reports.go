@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/api/guard"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 )
@@ -11,7 +12,8 @@ import (
 // checkAllBuckets denies a report on all buckets if a Deny withholds that report on any bucket. It evaluates the policies as if such
 // a Deny named "*", so the result does not depend on which buckets exist.
 func (c *Authorization) checkAllBuckets(permission string, t Target) error {
-	if t.ARN != "*" || !policy.IsBucketReport(permission) {
+	isReport := policy.IsBucketReport(permission) || permission == v1.GetApprovers.Permission
+	if !isReport || t.ARN != "*" || t.Bucket != "" {
 		return nil
 	}
 	parse := func(kind policy.Kind, text string) *policy.Document {
@@ -24,13 +26,13 @@ func (c *Authorization) checkAllBuckets(permission string, t Target) error {
 	return iam.Errorf(iam.AccessDenied, "A policy denies you %s on some buckets, so you cannot use it for all buckets. Select one bucket.", permission)
 }
 
-// widenReportDenies returns a copy of a document in which each Deny on the reports of a bucket has the resource "*".
+// widenReportDenies returns a copy of a document in which each Deny on a bucket has the resource "*".
 func widenReportDenies(d *policy.Document) *policy.Document {
 	widened := *d
 	widened.Statements = slices.Clone(d.Statements)
 	for i, st := range d.Statements {
-		namesReport := slices.ContainsFunc(st.Resources.List, func(t policy.Text) bool { return policy.IsReportARN(t.Value) })
-		if st.Effect == policy.Deny && !st.Resources.Not && namesReport {
+		namesBucket := slices.ContainsFunc(st.Resources.List, func(t policy.Text) bool { return policy.MayNameBucket(t.Value) })
+		if st.Effect == policy.Deny && !st.Resources.Not && namesBucket {
 			widened.Statements[i].Resources.List = []policy.Text{{Value: "*"}}
 		}
 	}

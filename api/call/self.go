@@ -34,7 +34,7 @@ func (c *Authorization) Allows(own authz.Bundle, action string, resource iam.ARN
 // RequestFor returns the authorization request for an action of the caller on a resource.
 func (c *Authorization) RequestFor(action string, on Target) *authz.Request {
 	return &authz.Request{
-		Principal: c.Caller.Principal, Action: action, Resource: string(on.ARN), ResourceAccount: c.EvaluatedOwner(c.Caller.Account),
-		Context: c.conditions(action, on),
+		Principal: c.Caller.Principal, Action: action, Resource: string(on.ARN), Bucket: on.Bucket,
+		ResourceAccount: c.EvaluatedOwner(c.Caller.Account), Context: c.conditions(action, on),
 	}
 }

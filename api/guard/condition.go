@@ -60,6 +60,7 @@ type Target struct {
 	ARN      iam.ARN
 	Tags     []iam.Tag
 	Boundary iam.ARN // the permissions boundary that the entity has, or is about to get
+	Bucket   string  // see [authz.Request]
 }
 
 // Describe adds the condition keys of the resource, which belongs to an account or to none.

@@ -79,7 +79,8 @@ func (c *Request) decide(q *query) authz.Decision {
 		}
 	}
 	return c.Connection.Evaluate(c.Parse, policies, &authz.Request{
-		Principal: c.Caller.Principal, Action: q.permission, Resource: string(q.on.ARN), ResourceAccount: c.Caller.EvaluatedAs(owner), Context: ctx,
+		Principal: c.Caller.Principal, Action: q.permission, Resource: string(q.on.ARN), Bucket: q.on.Bucket,
+		ResourceAccount: c.Caller.EvaluatedAs(owner), Context: ctx,
 	})
 }
 
@@ -121,7 +122,7 @@ func Forbids(d authz.Decision) bool {
 
 // cached is the cache key of a query without tags or bucket. Bulk changes repeat such queries.
 type cached struct {
-	permission           string
+	permission, bucket   string
 	on, boundary, policy iam.ARN
 }
 
@@ -130,7 +131,7 @@ func (g *guard) need(anyOf ...query) error {
 	denial := error(errNoRule)
 	for i := range anyOf {
 		q := &anyOf[i]
-		key := cached{q.permission, q.on.ARN, q.on.Boundary, q.with.Policy}
+		key := cached{q.permission, q.on.Bucket, q.on.ARN, q.on.Boundary, q.with.Policy}
 		cacheable := len(g.effects) > 1 && q.bucket == nil && len(q.on.Tags)+len(q.with.Tags)+len(q.with.TagKeys) == 0
 		if cacheable && g.allowed[key] {
 			return nil

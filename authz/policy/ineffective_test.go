@@ -124,8 +124,12 @@ func TestADeadEntryNeedsItsCorrection(t *testing.T) {
 		{inKey("aws:PrincipalType"), `"IAMUser"`, `"Account"`, `"User"`},
 		{inKey("aws:PrincipalType"), `"Root"`, `"User"`, `"*"`},
 		{inKey("s3:authType"), `"header"`, `"POST"`, `"REST-*"`},
-		{inReports, `"@b"`, `"@b/*"`, `"arn:aws:doorward:::bucket/b"`},
-		{inReports, `"@b"`, `"@*"`, `"*"`},
+		{inKey("aws:username"), `"arn:aws:iam::000000000000:user/ann"`, `"bob"`, `"ann"`},
+		{inKey("aws:userid"), `"AROAEXAMPLE"`, `"AROAOTHER:*"`, `"AROAEXAMPLE:*"`},
+		{inReports, `"@b/*"`, `"@b/x/*"`, `"arn:aws:doorward:::bucket/b"`},
+		{inReports, `"@b/*"`, `"@*/*"`, `"@b"`},
+		{`"Action":"doorward:SetApprovers","Resource":[%s]`, `"@b/*"`, `"@c/*"`, `"@b"`},
+		{`"Action":"doorward:ListRefusedRequests","Resource":[%s]`, `"@b"`, `"arn:aws:doorward:::bucket/b"`, `"*"`},
 	} {
 		for beside, isRejected := range map[string]bool{row.other: true, row.correction: false} {
 			elements := fmt.Sprintf(row.elements, row.dead+","+beside)

@@ -86,19 +86,61 @@ func ScopeOf(permission string) Scope {
 	return scopes[permission]
 }
 
-// IsBucketReport reports whether a permission is for a report that covers one bucket, or all buckets on the resource "*".
-func IsBucketReport(permission string) bool {
-	return permission == "doorward:SearchAccessLog" || permission == "doorward:ListUsage"
+// reportARN is the prefix of Doorward's own ARN of a bucket.
+const reportARN = "arn:aws:doorward:::bucket/"
+
+// bucketPermissions declares the permissions that act on a bucket. A Deny matches either ARN of the bucket. An Allow matches only the
+// one with this prefix, or neither if it is empty.
+var bucketPermissions = map[string]string{
+	"doorward:ApproveAccess":   "",
+	"doorward:AssignBucket":    bucketARN,
+	"doorward:GetApprovers":    "",
+	"doorward:GetBucket":       bucketARN,
+	"doorward:ListUsage":       reportARN,
+	"doorward:RequestAccess":   "",
+	"doorward:SearchAccessLog": reportARN,
+	"doorward:SetApprovers":    "",
+	"doorward:SetLimits":       bucketARN,
 }
 
-// IsReportARN reports whether a resource names the reports of buckets, as arn:aws:doorward:::bucket/NAME does.
-func IsReportARN(resource string) bool {
+// ListDeniableARNs returns both ARNs of the bucket on which a permission acts, or nil if it acts on none. If bucket is empty, the
+// resource names the bucket.
+func ListDeniableARNs(permission, resource, bucket string) []string {
+	prefix, actsOnBucket := bucketPermissions[permission]
+	if !actsOnBucket {
+		return nil
+	}
+	if name, isBucket := strings.CutPrefix(resource, prefix); isBucket && prefix != "" {
+		bucket = name
+	}
+	if bucket == "" {
+		return nil
+	}
+	return []string{bucketARN + bucket, reportARN + bucket}
+}
+
+// IsBucketReport reports whether a permission is for a report that covers one bucket, or all buckets on the resource "*".
+func IsBucketReport(permission string) bool { return bucketPermissions[permission] == reportARN }
+
+// MayNameBucket reports whether a resource of a statement can match either ARN of a bucket.
+func MayNameBucket(resource string) bool { return mayNameReport(resource) || mayNameS3Bucket(resource) }
+
+func mayNameReport(resource string) bool {
 	parts := strings.SplitN(resource, ":", 6)
 	if len(parts) < 3 || !Covers(parts[2], "doorward") {
-		return false
+		return resource == "*"
 	}
 	kind, _, _ := strings.Cut(parts[len(parts)-1], "/")
 	return parts[2] == "doorward" || Covers(kind, "bucket")
+}
+
+func mayNameS3Bucket(resource string) bool {
+	parts := strings.SplitN(resource, ":", 6)
+	for len(parts) < 6 {
+		parts = append(parts, "*")
+	}
+	hasSlash := func(p Part) bool { return p.Kind == Literal && strings.Contains(p.Text, "/") }
+	return Covers(parts[2], "s3") && mayBeEmpty(parts[3]) && mayBeEmpty(parts[4]) && !slices.ContainsFunc(ParsePattern(parts[5], true, true), hasSlash)
 }
 
 // doorwardActions returns the declared permissions without their prefix.
