@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/minio"
 )
@@ -32,10 +33,20 @@ func newAuditFilter() func(call, name string) bool {
 	return func(call, name string) bool {
 		switch {
 		case strings.Contains(call, " "+minioAdmin):
-			return slices.Contains(minio.Fields, name)
+			return slices.Contains(minio.Fields, name) && (name != "bucket" || strings.HasSuffix(call, "-bucket-quota"))
 		case strings.HasPrefix(call, "SCIM "):
 			return slices.Contains(scimFields, name)
 		}
 		return kept[call][name]
 	}
+}
+
+// isOperatorCall reports whether a name in the audit log is that of a route whose permission concerns more than one account.
+func isOperatorCall(name string) bool {
+	for i := range v1Routes {
+		if v1Routes[i].Pattern == name {
+			return call.IsBeyondAccount(v1Routes[i].Permission)
+		}
+	}
+	return false
 }

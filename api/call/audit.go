@@ -75,16 +75,18 @@ func (c *Call) entry(label string, code iam.Code) audit.Record {
 		Time: c.Now.Go().UTC().Format(time.RFC3339Nano), Request: c.ID, Caller: c.Caller.ARN, AccessKey: c.Caller.KeyID,
 		Agent: cut(c.HTTP.UserAgent()), Action: label, Parameters: c.parameters(label), Outcome: string(code), Source: c.sourceIP,
 	}
+	account := c.chooseLoggedAccount(label, r.Parameters, code)
 	if code == "" {
-		r.Outcome, r.Calls, r.Gave, r.Accounts = "ok", c.calls, c.granted, c.otherAccounts
+		r.Outcome, r.Calls, r.Gave = "ok", c.calls, c.granted
+		r.Accounts = slices.DeleteFunc(slices.Clone(c.affectedAccounts), func(id iam.AccountID) bool { return id == account })
 		r.Issued = c.issued
 	}
 	r.IssuedBy = c.issuers()
 	if who := c.signer.Identity; who != nil {
 		r.User = who.FederatedName()
 	}
-	if c.Caller.Account != c.Node.Store.View().Store().Account {
-		r.Account = c.Caller.Account
+	if account != c.Node.Store.View().Store().Account {
+		r.Account = account
 	}
 	return r
 }

@@ -39,6 +39,7 @@ func (c *Call) Authorize(permission string, about func(*Call) []Target) error {
 			return err
 		}
 	}
+	c.noteScope(permission)
 	return nil
 }
 

@@ -83,7 +83,7 @@ func (n fullNode) Append(context.Context, audit.Record, bool) error {
 func TestAnAccountThatAsksForTooMuchIsRefusedAtOnce(t *testing.T) {
 	var log strings.Builder
 	full := fullNode{t: t}
-	n, err := NewNode(Config{Store: full, Secrets: full, Tokens: full, Audit: full, Log: slog.New(slog.NewTextHandler(&log, nil))}, nil)
+	n, err := NewNode(Config{Store: full, Secrets: full, Tokens: full, Audit: full, Log: slog.New(slog.NewTextHandler(&log, nil))}, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -44,10 +44,10 @@ func newGrants(effects []effect.Effect, after *state.View, now iam.Time) (all []
 	return all
 }
 
-// otherAccounts returns the accounts that the effects concern, except own.
-func otherAccounts(effects []effect.Effect, own iam.AccountID) (all []iam.AccountID) {
+// listAccounts returns the accounts that the effects concern.
+func listAccounts(effects []effect.Effect) (all []iam.AccountID) {
 	for _, e := range effects {
-		if of := e.Subject.Account; of != own && of.Valid() && !slices.Contains(all, of) {
+		if of := e.Subject.Account; of.Valid() && !slices.Contains(all, of) {
 			all = append(all, of)
 		}
 	}

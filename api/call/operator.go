@@ -42,6 +42,7 @@ func (c *Authorization) enter() error {
 		return err
 	}
 	c.inside(a.ID)
+	c.isEnteredByHeader = true
 	return nil
 }
 
@@ -67,6 +68,7 @@ func (c *Authorization) EnterAccount(account iam.AccountID) error {
 		return err
 	}
 	c.inside(account)
+	c.isEnteredByHeader = false
 	return nil
 }
 

@@ -76,3 +76,18 @@ func openMarker(c *call.Call, marker string) (uint64, error) {
 	}
 	return uint64(opened.Index), nil
 }
+
+// isAboutOthers reports whether a record is under a tenant only because the operator had entered that account. Earlier releases
+// wrote such records.
+func (s *auditSearch) isAboutOthers(r *audit.Record) bool {
+	tenant := s.OwnAccount()
+	switch named := r.Parameters[v1.AccountName.Name]; {
+	case r.Account == "", r.Caller.Account() != s.View.Store().Account, slices.Contains(r.Accounts, tenant.ID):
+		return false
+	case named == string(tenant.ID), named != "" && iam.Fold(named) == iam.Fold(tenant.Name):
+		return false
+	case r.Action == v1.ReplaceAccountRootKey.Pattern && r.Outcome == "ok": // the tenant may have had another name
+		return false
+	}
+	return s.Node.IsOperatorCall(r.Action)
+}

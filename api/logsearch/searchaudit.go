@@ -66,6 +66,7 @@ func (s *auditSearch) isMatch(r *audit.Record) bool {
 	by, user, source := s.Form["caller"], s.Form["user"], iam.AccessKeyID(s.Form[v1.DerivedFrom.Name])
 	switch show := s.Form["show"]; {
 	case s.own && r.Account != s.AccountInLog() && !slices.Contains(r.Accounts, s.Caller.Account),
+		s.own && s.isAboutOthers(r),
 		source != "" && r.AccessKey != source && !slices.Contains(r.IssuedBy, source),
 		s.selects != nil && !s.selects(r),
 		show == "changes" && !r.Changes(),
