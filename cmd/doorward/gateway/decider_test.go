@@ -14,7 +14,6 @@ import (
 )
 
 func TestAGatewayServesOnlyAfterItHasReadItsSavedState(t *testing.T) {
-	t.Parallel()
 	state := t.TempDir()
 	snapshot := filepath.Join(state, "snapshot")
 	if err := syscall.Mkfifo(snapshot, 0o600); err != nil { // opening it blocks, as on a slow disk
