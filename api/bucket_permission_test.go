@@ -78,6 +78,8 @@ func TestADenyOnABucketAppliesToItsAccessRequests(t *testing.T) {
 		w.want(w.json(ann, "POST", "/v1/access-requests/"+closed+"/approve", `{}`), 403, "AccessDenied")
 		w.mustJSON(ann, "POST", "/v1/access-requests/"+open+"/approve", `{}`)
 
+		w.ask(w.user("cleo", denyOutside("doorward:RequestAccess", arn+"photos")), someReads)
+
 		bob := w.user("bob", deny("doorward:RequestAccess", arn+"photos"))
 		w.want(w.json(bob, "POST", "/v1/access-requests", someReads), 403, "AccessDenied")
 		request := w.ask(bob, strings.Replace(someReads, "photos", "open", 1))

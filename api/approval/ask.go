@@ -56,7 +56,7 @@ func putPending(c *call.Call, r *iam.AccessRequest) (pending *iam.AccessRequest,
 			return nil, err
 		}
 	}
-	if err := c.CheckNoDeny("doorward:RequestAccess", u.ARN()); err != nil {
+	if err := c.CheckNoDenyOn("doorward:RequestAccess", call.Target{ARN: u.ARN(), Bucket: r.Bucket}); err != nil {
 		return nil, err
 	}
 	r.UserID, r.User = u.RequesterID(), u.Name
