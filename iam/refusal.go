@@ -33,6 +33,50 @@ type RefusedRequest struct {
 	Bucket string `since:"17"`
 	// ByOwnPolicy is set if the policy of the service account or session denied the request.
 	ByOwnPolicy bool `since:"18"`
+
+	// Further has the other permissions that the request lacked: on the same object, and on the other objects of a list.
+	Further Lacks `since:"21"`
+	// Omitted counts the permissions that the request lacked or may have lacked, and that Further does not have.
+	Omitted uint32 `since:"21"`
+	// IsCounted is set if Further and Omitted were recorded. Otherwise the request may have lacked any other permission.
+	IsCounted bool `since:"21"`
+	// Operation is set if Resource stands for every object of a folder. It is the S3 operation that needs Action on all of them.
+	Operation string `since:"21"`
+}
+
+// Lack is a permission that a request lacked in its bucket. Key is empty for the bucket itself.
+type Lack struct{ Action, Key, VersionID string }
+
+// Lacks holds one line for each [Lack], with tabs between its fields.
+type Lacks string
+
+// MaxLacks is the maximum size of [Lacks], in bytes.
+const MaxLacks = 2048
+
+// With returns l with a lack, which it may already have. It reports false if the lack cannot be represented or does not fit.
+func (l Lacks) With(lack Lack) (Lacks, bool) {
+	if !isConditionText(lack.Action) || !isConditionText(lack.Key) || !isConditionText(lack.VersionID) {
+		return l, false
+	}
+	line := lack.Action + "\t" + lack.Key + "\t" + lack.VersionID + "\n"
+	if strings.HasPrefix(string(l), line) || strings.Contains(string(l), "\n"+line) {
+		return l, true
+	}
+	if len(l)+len(line) > MaxLacks {
+		return l, false
+	}
+	return l + Lacks(line), true
+}
+
+// List returns the lacks in the order of the request.
+func (l Lacks) List() (all []Lack) {
+	for line := range strings.Lines(string(l)) {
+		var lack Lack
+		lack.Action, line, _ = strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
+		lack.Key, lack.VersionID, _ = strings.Cut(line, "\t")
+		all = append(all, lack)
+	}
+	return all
 }
 
 // Conditions holds condition keys with their values: one line for each key, in which a tab precedes each value. A key without values

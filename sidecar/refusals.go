@@ -47,7 +47,8 @@ type denialRows struct {
 }
 
 func sizeOf(r *iam.RefusedRequest) int {
-	return denialRowSize + len(r.Principal) + len(r.Parent) + len(r.AccessKey) + len(r.Action) + len(r.Resource) + len(r.Client) + len(r.RequestID) + len(r.Reason) + len(r.Policy) + len(r.Statement) + len(r.Conditions) + len(r.User) + len(r.Bucket)
+	return denialRowSize + len(r.Principal) + len(r.Parent) + len(r.AccessKey) + len(r.Action) + len(r.Resource) + len(r.Client) + len(r.RequestID) + len(r.Reason) + len(r.Policy) + len(r.Statement) + len(r.Conditions) + len(r.User) + len(r.Bucket) +
+		len(r.Further) + len(r.Operation)
 }
 
 func (l *refusals) add(r iam.RefusedRequest, to ...share) {
@@ -160,7 +161,8 @@ func (a *Authorizer) recordUnmetNeed(q *Request, d *Decision) {
 // deniedObjects summarizes the denied objects of a list: the first one, the shares that record it, and the number of others.
 type deniedObjects struct {
 	first  iam.RefusedRequest
-	to     []share // nil if no object was denied
+	lack   iam.Lack // of first
+	to     []share  // nil if no object was denied
 	others int
 }
 
@@ -168,6 +170,7 @@ type deniedObjects struct {
 func (i *inquiry) recordDenial() {
 	if i.decision.Each && i.listed.to != nil {
 		i.listed.others++
+		i.recordListedLacks()
 		return
 	}
 	r := newDenial(i.decision, i.request, i.connection.remote, i.now)
@@ -181,6 +184,10 @@ func (i *inquiry) recordDenial() {
 		bucket, _ := i.findTarget()
 		r.Bucket = cloneTruncated(bucket)
 	}
+	if i.decision.onFolder {
+		r.Operation = i.result.Operation.Name()
+	}
+	r.IsCounted = r.Action != ""
 	i.describeEvaluation(&r)
 	to := []share{{i.authorizer.reader(r.Account), r.Account == ""}}
 	if r.Action != "" && i.owner != "" && i.owner != r.Account { // the bucket's owner can read it too
@@ -188,8 +195,10 @@ func (i *inquiry) recordDenial() {
 			to = append(to, owner)
 		}
 	}
+	lack := i.deniedLack()
+	i.recordOtherLacks(&r, lack)
 	if i.decision.Each {
-		i.listed = deniedObjects{first: r, to: to}
+		i.listed = deniedObjects{first: r, lack: lack, to: to}
 		return
 	}
 	i.authorizer.refusals.add(r, to...)

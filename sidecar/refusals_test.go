@@ -54,6 +54,7 @@ func TestRefusedRequestsAreRemembered(t *testing.T) {
 		want[i].Client = "192.0.2.1"
 		if want[i].Action != "" {
 			want[i].Conditions = "s3:prefix\naws:SecureTransport\tfalse\n"
+			want[i].IsCounted = true
 		}
 		if want[i].Reason == "" { // the client's message
 			want[i].Reason = got[i].Reason
