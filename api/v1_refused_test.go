@@ -29,7 +29,7 @@ func (r *refusing) Refusals(_ context.Context, _ iam.AccountID, most int) nodeap
 func refusalTo(principal, resource string, change func(*iam.RefusedRequest)) nodeapi.Refusal {
 	r := iam.RefusedRequest{
 		Number: 1, Time: 1000, Account: iam.FirstAccount, Principal: iam.ARN(principal), AccessKey: "AKIA1", Action: "s3:GetObject", Resource: resource,
-		Client: "192.0.2.1", Code: iam.AccessDenied, Reason: "no identity policy allows", NoAllow: true,
+		Client: "192.0.2.1", Code: iam.AccessDenied, Reason: "no identity policy allows", NoAllow: true, IsCounted: true,
 	}
 	if change != nil {
 		change(&r)

@@ -14,7 +14,9 @@ import (
 )
 
 const (
-	maxDraftedRequests = 1000
+	maxDraftedRequests = 5000
+	// taggingAction is drafted beside the first action, because many clients tag what they upload.
+	taggingAction = "s3:PutObjectTagging"
 	// expirySize is the room that each statement of a draft leaves for an expiration.
 	expirySize = len(`,"Condition":{"DateLessThan":{"aws:CurrentTime":"2027-01-31T18:00:00Z"}}`)
 )
@@ -25,25 +27,69 @@ func DraftPolicies(c *call.Call, in *v1.DeniedIDs) (*v1.Drafts, error) {
 	if err != nil {
 		return nil, err
 	}
-	exact := draftExact(denials)
-	answer := &v1.Drafts{Exact: exact.print(), Wider: []v1.WiderDraft{}}
-	var isAllowed bool
-	isAllowed, answer.Undetermined = verifyDraft(c, answer.Exact, denials)
-	if !isAllowed {
-		return nil, iam.Errorf(iam.InvalidInput, "An Allow statement would not allow all of these requests, because another policy denies or limits them.")
+	answer := &v1.Drafts{Wider: []v1.WiderDraft{}, Actions: []string{denials[0].Action}}
+	drafted, err := draftParts(c, denials, answer)
+	if err != nil {
+		return nil, err
 	}
+	exact := draftExact(drafted)
+	answer.Exact = exact.print()
 	if policy.Size(answer.Exact)+len(exact)*expirySize > entity.PolicySize(c) {
 		answer.Exact = nil
+		answer.Parts = slices.DeleteFunc(answer.Parts, func(p v1.DraftPart) bool { return p.InExact })
 	}
-	for _, wider := range draftWider(denials) {
+	for _, wider := range draftWider(drafted, answer.Actions) {
 		if err := c.Abandoned(); err != nil {
 			return nil, err
 		}
-		if isAllowed, _ := verifyDraft(c, wider.Policy, denials); isAllowed {
+		if isAllowed, _ := verifyDraft(c, wider.Policy, drafted); isAllowed {
 			answer.Wider = append(answer.Wider, wider)
 		}
 	}
 	return answer, nil
+}
+
+// draftParts adds each permission of the denied requests to answer. It returns a denial for each one that the drafts have to allow.
+func draftParts(c *call.Call, denials []*nodeapi.Refusal, answer *v1.Drafts) (drafted []*nodeapi.Refusal, _ error) {
+	all := slices.Clone(denials)
+	answer.Complete = true
+	for _, r := range denials {
+		answer.Complete = answer.Complete && isComplete(r) && len(all) <= maxDraftedRequests
+		if len(all) <= maxDraftedRequests {
+			all = append(all, splitFurther(r)...)
+		}
+	}
+	isListed := map[string]bool{}
+	for i, r := range all {
+		if err := c.Abandoned(); err != nil {
+			return nil, err
+		}
+		one := all[i : i+1]
+		own, part := draftExact(one), v1.DraftPart{Lack: describeLack(r)}
+		isAllowed, undetermined := verifyDraft(c, own.print(), one)
+		if !isAllowed && i < len(denials) {
+			return nil, iam.Errorf(iam.InvalidInput, "An Allow statement would not allow all of these requests, because another policy denies or limits them.")
+		}
+		statement := printEscaped(own[0])
+		if isAllowed {
+			part.Statement = statement
+			part.InExact = r.Action == denials[0].Action || r.Action == taggingAction
+		}
+		if part.InExact {
+			drafted = append(drafted, r)
+			answer.Undetermined = append(answer.Undetermined, undetermined...)
+		}
+		if part.InExact && !slices.Contains(answer.Actions, r.Action) {
+			answer.Actions = append(answer.Actions, r.Action)
+		}
+		if !isListed[string(statement)] {
+			answer.Parts = append(answer.Parts, part)
+		}
+		isListed[string(statement)] = true
+	}
+	slices.Sort(answer.Undetermined)
+	answer.Undetermined = slices.Compact(answer.Undetermined)
+	return drafted, nil
 }
 
 // findDenials returns the distinct requests with the IDs. They must have one action and bucket, and lack only an Allow.
@@ -68,6 +114,7 @@ func findDenials(c *call.Call, ids []string) (found []*nodeapi.Refusal, _ error)
 			return nil, iam.Errorf(iam.InvalidInput, "The requests must have the same action and bucket.")
 		}
 		key := iam.RefusedRequest{AccessKey: r.AccessKey, Resource: r.Resource, Client: r.Client, Conditions: r.Conditions}
+		key.Further, key.Omitted, key.IsCounted = r.Further, r.Omitted, r.IsCounted
 		if !isFound[key] {
 			found = append(found, &r)
 		}

@@ -29,6 +29,9 @@ type draftStatement struct {
 
 type conditionBlock map[string]map[string]string
 
+// onlyUploads prevents changes to the tags of an existing object, by which other policies may deny or allow access.
+var onlyUploads = conditionBlock{"Null": {policy.S3ObjectCreationOperation.String(): "false"}}
+
 type resourceList []string
 
 // MarshalJSON writes a single resource as a string.
@@ -40,24 +43,34 @@ func (l resourceList) MarshalJSON() ([]byte, error) {
 }
 
 func (d draft) print() json.RawMessage {
-	document, err := json.Marshal(struct {
+	return printEscaped(struct {
 		Version   string
 		Statement draft
 	}{policy.Version2012, d})
+}
+
+func printEscaped(part any) json.RawMessage {
+	document, err := json.Marshal(part)
 	if err != nil {
 		panic(err) // strings can always be marshaled
 	}
 	return json.RawMessage(policy.Escape(string(document)))
 }
 
-// draftExact returns the policy that allows only some denied requests with the same action.
+// draftExact returns the policy that allows only the first permission of some denied requests.
 func draftExact(denials []*nodeapi.Refusal) (d draft) {
 	for _, r := range denials {
 		resource, condition := toValidUTF8(r.Resource), draftListingCondition(r)
+		if version, _ := findRecorded(r, policy.S3VersionID); version != "" {
+			condition = conditionBlock{"StringEquals": {policy.S3VersionID.String(): policy.Quote(version)}}
+		}
+		if creation, _ := findRecorded(r, policy.S3ObjectCreationOperation); creation != "" && r.Action == taggingAction {
+			condition = onlyUploads
+		}
 		if resource != "*" { // "*" is the resource of account-level actions
 			resource = policy.Quote(resource)
 		}
-		i := slices.IndexFunc(d, func(s draftStatement) bool { return reflect.DeepEqual(s.Condition, condition) })
+		i := slices.IndexFunc(d, func(s draftStatement) bool { return s.Action == r.Action && reflect.DeepEqual(s.Condition, condition) })
 		if i < 0 {
 			d = append(d, draftStatement{"Allow", r.Action, resourceList{resource}, condition})
 		} else if !slices.Contains(d[i].Resource, resource) {
@@ -89,28 +102,38 @@ func findRecorded(r *nodeapi.Refusal, key policy.Key) (value string, isRecorded 
 	return strings.Join(values, ""), isRecorded
 }
 
-// draftWider returns a policy for each folder that contains all denied requests, from the innermost to the whole bucket.
-func draftWider(denials []*nodeapi.Refusal) (drafts []v1.WiderDraft) {
-	action, bucket := denials[0].Action, entity.BucketOf(denials[0].Resource)
+// draftWider returns a policy for each folder that contains all denied requests, from the innermost to the whole bucket. A second
+// action is the tagging of uploads.
+func draftWider(denials []*nodeapi.Refusal, actions []string) (drafts []v1.WiderDraft) {
+	bucket := entity.BucketOf(denials[0].Resource)
 	onObjects := strings.Contains(denials[0].Resource, "/")
 	if !onObjects && len(draftListingCondition(denials[0])) == 0 {
 		return nil // the exact draft is for the whole bucket
 	}
 	for _, folder := range listCommonFolders(denials) {
 		wider := v1.WiderDraft{Bucket: bucket, Prefix: folder}
-		s := draftStatement{Effect: "Allow", Action: action, Resource: resourceList{bucketARN + policy.Quote(bucket)}}
+		s := draftStatement{Effect: "Allow", Action: actions[0], Resource: resourceList{bucketARN + policy.Quote(bucket)}}
 		if onObjects {
 			s.Resource[0] += "/" + policy.Quote(folder) + "*"
 		} else if folder != "" {
 			s.Condition = conditionBlock{"StringLike": {policy.S3Prefix.String(): policy.Quote(folder) + "*"}}
 		}
-		wider.Policy = draft{s}.print()
-		if g, err := policy.NewGrant(bucket, folder, []string{grantWords[action]}); err == nil {
+		statements := draft{s}
+		for _, action := range actions[1:] {
+			statements = append(statements, draftStatement{"Allow", action, s.Resource, onlyUploads})
+		}
+		wider.Policy = statements.print()
+		if g, err := policy.NewGrant(bucket, folder, []string{grantWords[actions[0]]}); err == nil && grantCovers(actions) {
 			wider.Access, wider.Policy = g.Access, json.RawMessage(g.Document())
 		}
 		drafts = append(drafts, wider)
 	}
 	return drafts
+}
+
+// grantCovers reports whether the grant for the first action also has the second.
+func grantCovers(actions []string) bool {
+	return len(actions) == 1 || grantWords[actions[0]] == "write"
 }
 
 // listCommonFolders returns the folders that contain the key or prefix of each request, from the innermost. The last is "".

@@ -27,9 +27,9 @@ var (
 	ListUnusedAccess = Call[None, Unused]{list("GET /v1/unused-access", "doorward:ListUnusedAccess",
 		"list the policies in use that have permissions which were not used in `days` (default 90), or only one `policy`; an inline policy names its `user`, `group` or `role`. Each entry has the unused `actions`, and `document`, the policy without them. `complete` reports whether all usage in that period is known; accepts `search`", UnusedFor, OfPolicy)}
 	ListRefused = Call[None, Refused]{route("GET /v1/refused-requests", "doorward:ListRefusedRequests",
-		"list the newest requests that the sidecars denied, at most `limit`, optionally filtered by `user`, `bucket`, `id` and `search`. Each entry has `explain`, the body for `POST /v1/explain`, and `allow`, a policy that allows only that request; `allowed_now` marks requests that would now be allowed with their recorded `conditions`, and `undetermined` lists what is not recorded if the result depends on it. After the time `complete_since`, the list has every request by the account's own users that a connected sidecar denied. If that field is absent, completeness is unknown. For a key of the caller's account, `credential` has its `kind`, `owner` and present `state`, and `denied_by_own_policy` marks a denial by the policy of the service account or session. `by_hour` counts the denied requests of the last 24 hours", Limit, Marker, Search, OfUser, OfBucket, OfID)}
+		"list the newest requests that the sidecars denied, at most `limit`, optionally filtered by `user`, `bucket`, `id` and `search`. Each entry has `explain`, the body for `POST /v1/explain`, and `allow`, a policy that allows only its first permission; `further` lists the other permissions that it lacked, and `omitted` counts those that are not recorded; `allowed_now` marks requests that would now be allowed with their recorded `conditions`, and `undetermined` lists what is not recorded if the result depends on it. After the time `complete_since`, the list has every request by the account's own users that a connected sidecar denied. If that field is absent, completeness is unknown. For a key of the caller's account, `credential` has its `kind`, `owner` and present `state`, and `denied_by_own_policy` marks a denial by the policy of the service account or session. `by_hour` counts the denied requests of the last 24 hours", Limit, Marker, Search, OfUser, OfBucket, OfID)}
 	DraftPolicies = Call[DeniedIDs, Drafts]{question("POST /v1/refused-requests/drafts", "doorward:ListRefusedRequests",
-		"draft policies that allow the denied requests `ids`, which have one action and bucket. `exact` allows only those, and is absent if it would exceed the size limit of a policy. `wider` has a policy for each enclosing folder and for the bucket. Each draft is verified against each request; nothing is stored")}
+		"draft policies that allow the denied requests `ids`, which have one action and bucket. `exact` allows their first action, and `s3:PutObjectTagging` if they lacked it, on only the recorded objects and versions. It is absent if it would exceed the size limit of a policy. `wider` has a policy for each enclosing folder and for the bucket. `parts` has a statement for each recorded permission, and `complete` reports whether all are recorded. Each draft is verified against each request; nothing is stored")}
 )
 
 // Caller describes the caller and the administrative actions that it is allowed to perform.
@@ -227,6 +227,26 @@ type RefusedRequest struct {
 	Credential *Credential `json:"credential,omitempty"`
 	// DeniedByOwnPolicy is set if the policy of that service account or session denied the request, so that no grant to its owner helps.
 	DeniedByOwnPolicy bool `json:"denied_by_own_policy,omitempty"`
+	// Further lists the other permissions that the request lacked. Allow does not have them, but [Drafts] do.
+	Further []Lack `json:"further,omitempty"`
+	// Omitted counts the permissions that the request lacked or may have lacked, and that are not recorded.
+	Omitted int `json:"omitted,omitempty"`
+	// Operation is set if Resource stands for every object of a folder. It is the S3 operation that needs Action on all of them.
+	Operation string `json:"operation,omitempty"`
+}
+
+// Lack is a permission that a denied request lacked.
+type Lack struct {
+	Action    string `json:"action"`
+	Resource  string `json:"resource"`
+	VersionID string `json:"version_id,omitempty"`
+}
+
+// DraftPart is one permission of some denied requests.
+type DraftPart struct {
+	Lack
+	Statement json.RawMessage `json:"statement,omitempty"` // allows only this; absent if another policy denies or limits it
+	InExact   bool            `json:"in_exact,omitempty"`
 }
 
 // GroupSize is a group with the number of its members.
@@ -259,6 +279,13 @@ type Drafts struct {
 	Exact        json.RawMessage `json:"exact,omitempty"`        // allows only those requests; absent if it is too large to store
 	Wider        []WiderDraft    `json:"wider"`                  // from the innermost folder to the whole bucket
 	Undetermined []string        `json:"undetermined,omitempty"` // see [RefusedRequest]
+	// Actions are those of Exact and Wider: the first that the requests lacked, and s3:PutObjectTagging if they lacked it too. The
+	// requester chooses the other actions, so they are only in Parts.
+	Actions []string `json:"actions"`
+	// Parts are the recorded permissions. Without Exact, they are only those that no draft allows.
+	Parts []DraftPart `json:"parts"`
+	// Complete is set if every permission that the requests lacked is recorded.
+	Complete bool `json:"complete"`
 }
 
 // WiderDraft is a policy for a folder or bucket that contains the denied requests.

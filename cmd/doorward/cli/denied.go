@@ -198,9 +198,13 @@ func (a *app) printAllowPolicy(ctx context.Context, c *client.Client, r *v1.Refu
 	if len(r.Allow) == 0 {
 		return withHint(fmt.Errorf("adding an Allow statement would not allow the request %s: %s", r.ID, correctReason(r)), "See `doorward denied --explain %s`.", r.ID)
 	}
+	isWhole, err := a.draftWholeRequest(ctx, c, r)
+	if err != nil {
+		return err
+	}
 	if len(r.Undetermined) > 0 {
 		a.say("Cannot tell whether this policy would allow the request of %s. Not recorded: %s.", callerName(r), strings.Join(r.Undetermined, ", "))
-	} else {
+	} else if isWhole {
 		a.say("This policy would allow the request of %s. Review it, then save it with `doorward policy create` and attach it.", callerName(r))
 	}
 	if r.SharedRole != "" {
@@ -213,6 +217,39 @@ func (a *app) printAllowPolicy(ctx context.Context, c *client.Client, r *v1.Refu
 	}
 	a.warnOfDroppedConditions(ctx, c, r)
 	return a.text(indented(string(r.Allow)))
+}
+
+// draftWholeRequest extends r.Allow to the further permissions of the request, and reports those that it leaves out.
+func (a *app) draftWholeRequest(ctx context.Context, c *client.Client, r *v1.RefusedRequest) (isWhole bool, _ error) {
+	lacks := append([]v1.Lack{{Action: r.Action, VersionID: strings.Join(r.Conditions[policy.S3VersionID.String()], "")}}, r.Further...)
+	if slices.ContainsFunc(lacks, func(l v1.Lack) bool {
+		return l.Action == r.Action && strings.Contains(l.Action, "ObjectVersion") && (l.VersionID == "" || l.VersionID == "null")
+	}) {
+		a.say("Warning: a version is null or not recorded, so the policy can apply to every version, including the current one.")
+	}
+	if r.Omitted > 0 {
+		a.say("Warning: the policy can lack permissions of the request that are not recorded: %d.", r.Omitted)
+	}
+	if len(r.Further) == 0 {
+		return r.Omitted == 0, nil
+	}
+	drafts, _, err := client.Do(ctx, c, v1.DraftPolicies, v1.DeniedIDs{IDs: []string{r.ID}})
+	if err != nil {
+		return false, err
+	}
+	if len(drafts.Exact) == 0 {
+		a.say("Warning: a policy for all objects of the request would be too large. This policy allows only the first.")
+		return false, nil
+	}
+	r.Allow, r.Undetermined = drafts.Exact, drafts.Undetermined
+	isWhole = drafts.Complete
+	for _, part := range drafts.Parts {
+		if !part.InExact {
+			a.say("Warning: the request also lacked %s on %q, which this policy does not allow.", part.Action, part.Resource)
+			isWhole = false
+		}
+	}
+	return isWhole, nil
 }
 
 // warnOfListing reports if the drafted policy allows listing more than one folder.
