@@ -130,7 +130,7 @@ func TestLinksAreRevokedWithTheirFiles(t *testing.T) {
 	b.part("deleting a folder", func(t *testing.T) {
 		b.openFolder("docs", "", "hr/")
 		b.press("Delete")
-		b.see("This also revokes 1 link (hr/b by ida).")
+		b.see("This also revokes 1 link (hr/b by ida). This leaves 1 link (hr/ by ida), which would serve later files")
 		b.press("Delete")
 		b.see("Done.")
 		wantRevoked(t, "hr/b")

@@ -2,6 +2,7 @@
 
 import { v1, who } from "../api.js";
 import { dialog } from "../form.js";
+import { asFolder } from "../sentence.js";
 import { renew } from "../view.js";
 import { endOf, lasting } from "./expiration.js";
 import { levels } from "./give.js";
@@ -36,7 +37,7 @@ export const ask = ({ bucket = "", folder = "", access = "read" } = {}, again = 
   run: ({ bucket: typed = bucket, access: words, prefix, reason, ...time }) =>
     v1("POST", ["access-requests"], {
       body: {
-        resource: `s3://${typed.trim()}/${prefix.trim().replace(/[^/]$/, "$&/")}`,
+        resource: `s3://${typed.trim()}/${asFolder(prefix)}`,
         access: words.split(","),
         reason,
         ...(endOf(time) && { expires: endOf(time) }),

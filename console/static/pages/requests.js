@@ -11,7 +11,7 @@ import { table } from "../table.js";
 import { badge, button, element, empty, filters, listed, named, note, section, since, title, when } from "../view.js";
 import { ask, mayAsk } from "../components/accessrequest.js";
 import { endOf, untilWhen } from "../components/expiration.js";
-import { checkBucket, describeBucketDoubt } from "../components/pickers.js";
+import { checkBucket, lookUpBucket } from "../components/pickers.js";
 
 const place = ({ resource }) => resource.slice("s3://".length);
 const wish = (r) => [describeVerbs(r.access), " ", strong(place(r))];
@@ -24,9 +24,9 @@ const identity = ({ sign_in: by, dn }) => by ? `SSO user with the subject ${by.s
 // agree shows what would change before it does.
 async function agree(r, again) {
   const { today = {}, after = {}, others = [] } = await v1("GET", on(r)), ends = r.until, refused = r.access.filter((word) => !reaches(after, word)), choices = [["", ends ? `As requested, until ${new Date(ends).toLocaleDateString()}` : "No expiration"], ["1", "1 day"], ["7", "1 week"]];
-  const [bucket] = place(r).split("/"), doubt = await describeBucketDoubt(bucket);
+  const [bucket] = place(r).split("/"), doubt = await lookUpBucket(bucket) === "missing" && ` No bucket is named ${bucket}.`;
   return dialog({
-    title: `Approve the access request from ${r.user}?`, verb: "Approve", again, done: `${r.user} now has access.`,
+    title: `Approve the access request from ${r.user}?`, verb: "Approve", again, done: "The access request is approved.",
     text: [identity(r) && note(identity(r)), r.reason && element("p", {}, `“${r.reason}”`),
       refused.length > 0 && element("p", { class: "warning" }, `Approval is not enough: another policy denies ${r.user} this access (${listed(refused)}).`),
       note(said(today) === "nothing" ? `Currently, ${r.user} has no access there.` : `Currently, ${r.user} can ${said(today)} there${Object.values(today).some(({ reach }) => ["part", "conditional"].includes(reach)) ? ", but only in part or temporarily" : ""}.`), note(others.length ? `Others with the same access: ${listed(others, 5)}.` : "No other user has the same access.")].filter(Boolean),

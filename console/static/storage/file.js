@@ -63,6 +63,12 @@ function fileActions(bucket, entry, type, access) {
   ].filter(Boolean);
 }
 
+/** @param {string} [header] x-amz-expiration */
+function describeExpiration(header = "") {
+  const date = new Date(/expiry-date="([^"]+)"/.exec(header)?.[1] || "");
+  return !Number.isNaN(date.getTime()) && [when(date.toISOString()), ", by a lifecycle rule"];
+}
+
 /**
  * @param {string} bucket
  * @param {string} key
@@ -84,7 +90,10 @@ export function fileView(bucket, key) {
     const { "content-type": type = "", "last-modified": modified } = head.headers;
     tools.replaceChildren(...fileActions(bucket, { key, size: head.size }, type, access));
     return [
-      facts({ Size: size(head.size), Type: type, Modified: modified && when(new Date(modified).toISOString()) }),
+      facts({
+        Size: size(head.size), Type: type, Modified: modified && when(new Date(modified).toISOString()),
+        Expires: describeExpiration(head.headers["x-amz-expiration"]),
+      }),
       maySee() && await publicAddress(bucket, key).catch(() => note("Could not check whether the file is public.")),
       // A browser cannot decode a range of a compressed file, for example.
       await preview(bucket, key, type, head.size).catch(() => note("No preview: the partial download failed.")),

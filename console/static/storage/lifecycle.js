@@ -3,27 +3,18 @@
 import { mayCall, parse } from "../api.js";
 import { findFolder } from "../components/pickers.js";
 import { asSeen, dialog, risky } from "../form.js";
-import { s3 } from "../s3.js";
+import { mayList, objectsIn, s3 } from "../s3.js";
 import { asFolder } from "../sentence.js";
 import { flag } from "../sign.js";
 import { table } from "../table.js";
-import { badge, button, element, many, note, section } from "../view.js";
-import { isFolder } from "./paths.js";
+import { badge, button, element, listed, many, note, section } from "../view.js";
+import { describeRule, nameOf, quoteRule, readLifecycle, selectRules, valueOf } from "./rules.js";
 import { deleteWarning } from "./versioning.js";
 import { putConfiguration, text, xml } from "./xml.js";
 
-/** @typedef {{rules: Element[], headers: Record<string, string>}} Lifecycle The headers belong to the configuration. */
+/** @typedef {import("./rules.js").Lifecycle} Lifecycle */
 
-const transitionHeader = "x-amz-transition-default-minimum-object-size";
-
-/** Selects the elements of a rule that its sentences describe. */
-const described = [
-  "Rule > :is(ID, Status, Prefix, Filter, Expiration, NoncurrentVersionExpiration, AbortIncompleteMultipartUpload)",
-  "Filter > Prefix",
-  "Expiration > :is(Days, ExpiredObjectDeleteMarker)",
-  "NoncurrentVersionExpiration > :is(NoncurrentDays, NewerNoncurrentVersions)",
-  "AbortIncompleteMultipartUpload > DaysAfterInitiation",
-].join();
+const maxDays = 36500;
 
 /** The rules that the console can add. */
 const kinds = {
@@ -31,49 +22,10 @@ const kinds = {
   versions: { title: "Delete old versions", action: "NoncurrentVersionExpiration", days: "NoncurrentDays" },
 };
 
-/** @type {(rule: Element, name: string) => string} */
-const valueOf = (rule, name) => rule.querySelector(name)?.textContent || "";
-
 /** @type {(node: Element) => string} */
 const toXML = (node) => (node.children.length
   ? xml(node.localName, ...[...node.children].map(toXML))
   : text(node.localName, node.textContent || ""));
-
-/**
- * Returns no sentences for a rule with an element that they would omit.
- * @param {Element} rule
- * @returns {string[]}
- */
-function describeRule(rule) {
-  if (![...rule.querySelectorAll("*")].every((node) => node.matches(described))) return [];
-  const prefix = valueOf(rule, "Prefix"), count = (/** @type {string} */ name) => Number(valueOf(rule, name));
-  const place = isFolder(prefix) ? `in ${prefix || "the whole bucket"}` : `whose path starts with ${prefix}`;
-  const days = (/** @type {string} */ name) => many(count(name), "day"), newer = count("NewerNoncurrentVersions");
-  return [
-    count("Days") > 0 && `Delete files ${place} after ${days("Days")}.`,
-    count("NoncurrentDays") > 0
-      && `Permanently delete old versions ${place} ${days("NoncurrentDays")} after their replacement.`,
-    newer > 0 && `Keep the newest ${many(newer, "old version")} of each file.`,
-    valueOf(rule, "ExpiredObjectDeleteMarker") === "true" && `Remove delete markers ${place} when no version remains.`,
-    count("DaysAfterInitiation") > 0 && `Abort unfinished uploads ${place} after ${days("DaysAfterInitiation")}.`,
-  ].flatMap((sentence) => sentence || []);
-}
-
-/**
- * @param {string} bucket
- * @returns {Promise<Lifecycle>}
- */
-async function readLifecycle(bucket) {
-  try {
-    const response = await s3("GET", bucket, "", { parameters: { lifecycle: flag } });
-    const minimum = response.headers.get(transitionHeader);
-    const rules = [...parse(response.responseText).querySelectorAll("Rule")];
-    return { rules, headers: minimum ? { [transitionHeader]: minimum } : {} };
-  } catch (/** @type {any} */ error) {
-    if (error.code === "NoSuchLifecycleConfiguration") return { rules: [], headers: {} };
-    throw error;
-  }
-}
 
 /**
  * @param {string} bucket
@@ -89,18 +41,69 @@ async function writeRules(bucket, seen, rules) {
 }
 
 /**
- * Adds a rule, or changes the days of the enabled rules for the same folder, because the shortest would prevail.
+ * Returns the enabled rules with the same folder and action. A second such rule would not help: the shortest prevails.
  * @param {Element[]} rules
  * @param {Element} wanted
  * @param {string} days the name of the element
  */
+const findSame = (rules, wanted, days) => rules.filter((rule) => describeRule(rule).length && rule.querySelector(days)
+  && ["Status", "Prefix"].every((name) => valueOf(rule, name) === valueOf(wanted, name)));
+
+/**
+ * Adds a rule, or changes only the days of the rules that findSame returns.
+ * @param {Element[]} rules
+ * @param {Element} wanted
+ * @param {string} days
+ */
 function mergeRule(rules, wanted, days) {
   const merged = rules.map((rule) => /** @type {Element} */ (rule.cloneNode(true)));
-  const same = merged.filter((rule) => describeRule(rule).length)
-    .filter((rule) => ["Status", "Prefix"].every((name) => valueOf(rule, name) === valueOf(wanted, name)))
-    .flatMap((rule) => [...rule.querySelectorAll(days)]);
-  same.forEach((node) => node.replaceChildren(valueOf(wanted, days)));
+  const same = findSame(merged, wanted, days);
+  same.forEach((rule) => rule.querySelector(days)?.replaceChildren(valueOf(wanted, days)));
   return same.length ? merged : [...rules, wanted];
+}
+
+/**
+ * Names the rules for an enclosing folder that delete the files or versions of a rule earlier, or returns "".
+ * @param {Element[]} rules
+ * @param {Element} rule
+ */
+function describeShorter(rules, rule) {
+  const prefix = valueOf(rule, "Prefix");
+  const shorter = Object.values(kinds).flatMap(({ action, days }) => selectRules(rules, [prefix], `${action} > ${days}`)
+    .filter((other) => describeRule(other).length && prefix.startsWith(valueOf(other, "Prefix")))
+    .filter((other) => Number(valueOf(other, days)) < Number(valueOf(rule, days))));
+  return shorter.length ? `A shorter rule prevails: ${[...new Set(shorter)].map(quoteRule).join(" ")}` : "";
+}
+
+/**
+ * Reports whether a folder is known to have no files.
+ * @param {string} bucket
+ * @param {string} prefix
+ */
+async function isEmptyFolder(bucket, prefix) {
+  if (!prefix || !await mayList(bucket, prefix, "/")) return false;
+  const { value } = await objectsIn(bucket, prefix).next();
+  return !value?.length;
+}
+
+/**
+ * Says what saving a rule will do.
+ * @param {string} bucket
+ * @param {Element[]} rules
+ * @param {Element} wanted
+ * @param {string} days
+ */
+async function describeChange(bucket, rules, wanted, days) {
+  const [sentence] = describeRule(wanted), prefix = valueOf(wanted, "Prefix"), same = findSame(rules, wanted, days);
+  if (!sentence) return "Enter the number of days.";
+  const changes = same.map((rule) =>
+    `the rule ${nameOf(rule)} from ${valueOf(rule, days)} to ${many(Number(valueOf(wanted, days)), "day")}`);
+  return [
+    sentence,
+    changes.length > 0 && `This changes ${listed(changes)}.`,
+    describeShorter(rules.filter((rule) => !same.includes(rule)), wanted),
+    await isEmptyFolder(bucket, prefix).catch(() => false) && `The folder ${prefix} has no files. Check its name.`,
+  ].filter(Boolean).join(" ");
 }
 
 /**
@@ -113,11 +116,11 @@ const setRule = async (bucket, seen, kind, again) => dialog({
   title: kind.title,
   text: [
     "The rule also applies to existing files. If they are old enough, it can delete them right away.",
-    kind === kinds.files ? await deleteWarning(bucket, []) : "Deleted versions cannot be restored.",
+    kind === kinds.files ? await deleteWarning(bucket, [""]) : "Deleted versions cannot be restored.",
   ],
   fields: [
     { name: "prefix", label: "Folder", placeholder: "The whole bucket", find: findFolder(() => bucket) },
-    { name: "days", label: "Days", type: "number", min: 1, required: true },
+    { name: "days", label: "Days", type: "number", min: 1, max: maxDays, required: true },
   ],
   verb: "Save",
   danger: true,
@@ -125,7 +128,7 @@ const setRule = async (bucket, seen, kind, again) => dialog({
   done: "The lifecycle rule is saved.",
   request: ({ prefix, days }) => parse(xml("Rule", text("ID", crypto.randomUUID()), text("Status", "Enabled"),
     xml("Filter", text("Prefix", asFolder(prefix))), xml(kind.action, text(kind.days, Number(days))))),
-  sentence: (rule) => describeRule(rule)[0] || "Enter the number of days.",
+  sentence: (rule) => describeChange(bucket, seen.rules, rule, kind.days),
   run: (rule) => writeRules(bucket, seen, mergeRule(seen.rules, rule, kind.days)),
 });
 
@@ -137,12 +140,18 @@ export const lifecycleSetting = (bucket) => section("Lifecycle rules", async (/*
   const seen = await readLifecycle(bucket);
   const canChange = await mayCall("s3:PutLifecycleConfiguration", `arn:aws:s3:::${bucket}`);
   const cells = (/** @type {Element} */ rule) => {
-    const sentences = describeRule(rule).join(" "), name = valueOf(rule, "ID") || "without an ID";
+    const sentences = describeRule(rule).join(" "), name = nameOf(rule);
+    const isDisabled = valueOf(rule, "Status") === "Disabled";
+    const effects = [
+      `This deletes all parts of the rule ${name}:`,
+      element("ul", {}, describeRule(rule).map((sentence) => element("li", {}, sentence))),
+    ];
     const remove = () => writeRules(bucket, seen, seen.rules.filter((other) => other !== rule));
     return [
-      [valueOf(rule, "Status") === "Disabled" && [badge("Disabled"), " "],
-        sentences || `The console cannot show the rule ${name}. Use an S3 client to read or change it.`],
-      canChange && sentences && risky("Delete", "the lifecycle rule", "It then deletes nothing more.", remove, reload),
+      [isDisabled && [badge("Disabled"), " "],
+        sentences || `The console cannot show the rule ${name}. Use an S3 client to read or change it.`,
+        sentences && note(`Rule ${name}. `, !isDisabled && describeShorter(seen.rules, rule))],
+      canChange && sentences && risky("Delete", "the lifecycle rule", effects, remove, reload),
     ];
   };
   return [

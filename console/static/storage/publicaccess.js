@@ -2,7 +2,7 @@
 
 import { bucketPolicy, may, mayCall, v1, who } from "../api.js";
 import { findFolder } from "../components/pickers.js";
-import { dialog, given } from "../form.js";
+import { dialog, given, wrong } from "../form.js";
 import { pathOf } from "../s3.js";
 import { asFolder, describeAccess } from "../sentence.js";
 import { badge, button, code, element, listed, note, refresh, section } from "../view.js";
@@ -110,6 +110,9 @@ const enablePublicAccess = (bucket) => dialog({
     }
     const Resource = `arn:aws:s3:::${bucket}/${folder.replace(/[*?$]/g, "$${$&}")}*`;
     const statement = { Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource };
+    const isSame = (/** @type {Statement} */ other) => allowsAnyone(other) && !other.Condition && !other.NotPrincipal
+      && [other.Action].flat().includes(statement.Action) && [other.Resource].flat().includes(Resource);
+    if (read.statements.some(isSame)) throw wrong("prefix", "The bucket policy already allows this.");
     await writePolicy(bucket, read, [...read.statements, statement]); // its warning would repeat the dialog
   },
 });

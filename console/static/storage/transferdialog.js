@@ -6,9 +6,10 @@ import { omittedEntries } from "../s3.js";
 import { csvOf, save, table } from "../table.js";
 import { button, element, listed, many, note, number, size } from "../view.js";
 import { folderChooser } from "./chooser.js";
-import { findFileLinks } from "./filelinks.js";
+import { findFileLinks, warnOfServingLinks } from "./filelinks.js";
 import { accessAt, can, isAtSameServer } from "./guard.js";
 import { baseName, contains, isFolder, parentOf } from "./paths.js";
+import { deletesFiles, deletesVersions, warnOfRules } from "./rules.js";
 import { planTransfer, runTransfer } from "./transfer.js";
 import { replaceWarning } from "./versioning.js";
 
@@ -78,7 +79,11 @@ async function transferDialog(bucket, entries, { verb, makeFields, locate }) {
   const bar = element("progress", { hidden: true, "aria-label": "Progress" });
   const keys = entries.map(({ key }) => key);
   const links = verb === "Copy" ? undefined : await findFileLinks(bucket, keys);
-  const warnings = links ? [links.warning, await describeStayingAccess(bucket, keys)].filter(Boolean) : [];
+  const warnings = !links ? [] : [
+    links.warning,
+    await describeStayingAccess(bucket, keys),
+    await warnOfRules("Lifecycle rules stay with the old path", bucket, keys, `${deletesFiles}, ${deletesVersions}`),
+  ].filter(Boolean);
   const result = await dialog({
     title: `${verb} ${entries.length === 1 ? baseName(entries[0].key) : many(entries.length, "item")}`,
     text: warnings.map((warning) => element("p", { class: "warning" }, warning)),
@@ -96,6 +101,7 @@ async function transferDialog(bucket, entries, { verb, makeFields, locate }) {
       if (!isOpen()) throw new Error("Canceled.");
       if (!steps.length && traits.isIncomplete) throw new Error(`No file can be ${past}. ${omittedEntries}`);
       if (!steps.length) throw new Error("The selected folders are empty or no longer exist.");
+      await confirmDestination(destination, selected.map(({ target }) => target));
       if (traits.isShared || traits.isIncomplete) await confirmSharedTransfer(past, !!traits.isIncomplete);
       const replace = await askToReplace(destination, steps.filter((step) => step.conflicts), transfer.canVerify);
       const files = steps.filter(({ key }) => !isFolder(key)), total = files.reduce((sum, step) => sum + step.size, 0);
@@ -146,6 +152,22 @@ async function checkDestination(source, bucket, root, isMove) {
     throw new Error(`You are not allowed to read ${bucket}/${root}, so the move cannot be verified. Use Copy instead.`);
   }
   return { isMove, canVerify };
+}
+
+/**
+ * Names the lifecycle rules and links that will apply at the destination, and throws if the user cancels.
+ * @param {string} bucket
+ * @param {string[]} targets
+ */
+async function confirmDestination(bucket, targets) {
+  const warnings = (await Promise.all([
+    warnOfRules("Lifecycle rules delete files at the destination", bucket, targets, deletesFiles),
+    warnOfServingLinks(bucket, targets),
+  ])).filter(Boolean);
+  if (!warnings.length) return;
+  const text = warnings.map((warning) => element("p", { class: "warning" }, warning));
+  const answer = await dialog({ title: "Use this destination?", text, verb: "Continue", run: () => ({}) });
+  if (!answer) throw new Error("Canceled. Nothing was changed.");
 }
 
 /**

@@ -5,6 +5,7 @@ import { dialog } from "../form.js";
 import { mayList, objectsIn } from "../s3.js";
 import { dropped, panel, upload } from "../uploads.js";
 import { element, listed, many, tell } from "../view.js";
+import { warnOfServingLinks } from "./filelinks.js";
 import { replaceWarning } from "./versioning.js";
 
 /** @typedef {{file: File, path: string}} Upload */
@@ -18,12 +19,12 @@ import { replaceWarning } from "./versioning.js";
  */
 async function existingNames(bucket, prefix, uploads) {
   if (!await mayList(bucket, prefix, "/")) return undefined;
-  const names = new Set(uploads.map(({ path }) => path.split("/")[0]));
+  const names = new Set(uploads.map(({ path }) => path.replace(/\/.*/s, "/")));
   /** @type {string[]} */
   const existing = [];
   for await (const page of objectsIn(bucket, prefix)) {
     const found = page.map(({ key }) => key.slice(prefix.length));
-    existing.push(...found.filter((name) => names.has(name.replace(/\/$/, ""))));
+    existing.push(...found.filter((name) => names.has(name)));
   }
   return existing;
 }
@@ -31,14 +32,14 @@ async function existingNames(bucket, prefix, uploads) {
 /**
  * @param {string} bucket
  * @param {string[] | undefined} existing
+ * @param {string[]} keys of the uploads
  */
-async function confirmReplace(bucket, existing) {
+async function confirmReplace(bucket, existing, keys) {
   const what = !existing ? "existing files" : existing.length === 1 ? existing[0] : many(existing.length, "item");
   const text = existing ? `Already in this folder: ${listed(existing, 5)}.`
     : "You are not allowed to see whether files with these names exist.";
-  return dialog({
-    title: `Replace ${what}?`, text: [text, await replaceWarning(bucket)], verb: "Replace", danger: true, run: () => {},
-  });
+  const warnings = [await replaceWarning(bucket), await warnOfServingLinks(bucket, keys)].filter(Boolean);
+  return dialog({ title: `Replace ${what}?`, text: [text, ...warnings], verb: "Replace", danger: true, run: () => {} });
 }
 
 /**
@@ -77,7 +78,8 @@ export function enableUploads(view, bucket, prefix, reload) {
   const start = async (/** @type {Upload[]} */ uploads) => {
     if (!uploads.length) return;
     const existing = await existingNames(bucket, prefix, uploads);
-    if (existing?.length !== 0 && !await confirmReplace(bucket, existing)) return;
+    const keys = uploads.map(({ path }) => prefix + path);
+    if (existing?.length !== 0 && !await confirmReplace(bucket, existing, keys)) return;
     await upload(uploads.map(({ file, path }) => ({ file, bucket, key: prefix + path })));
   };
   /** @type {(file: {bucket: string, key: string}) => boolean} */

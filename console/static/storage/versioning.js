@@ -5,6 +5,7 @@ import { dialog } from "../form.js";
 import { badge, button, element, problem, section } from "../view.js";
 import { headObject } from "./objects.js";
 import { isFolder } from "./paths.js";
+import { deletesVersions, warnOfRules } from "./rules.js";
 import { childText, getConfiguration, putConfiguration, text, xml } from "./xml.js";
 
 /**
@@ -51,10 +52,15 @@ export const restoreWarning = async (bucket) => describeSuspension(await version
  */
 export async function deleteWarning(bucket, keys) {
   const state = await versioningState(bucket);
-  if (state === "Enabled") return "Versioning is enabled: deleted files can be restored under Deleted files.";
   if (state === "Off") return "Versioning is off: this cannot be undone.";
+  const limit = await warnOfRules("Lifecycle rules limit that", bucket, keys, deletesVersions);
+  if (state === "Enabled") {
+    const folders = keys.some((key) => key.endsWith("/")) && "Empty folders may not be restorable.";
+    return ["Versioning is enabled: deleted files can be restored under Deleted files.", limit, folders]
+      .filter(Boolean).join(" ");
+  }
   if (keys.length === 1 && !isFolder(keys[0]) && await hasVersion(bucket, keys[0])) {
-    return `This file is versioned: it can be restored under Deleted files. ${describeSuspension(state)}`;
+    return `This file is versioned: it can be restored under Deleted files. ${limit} ${describeSuspension(state)}`;
   }
   return state === "Suspended"
     ? describeSuspension(state)

@@ -8,8 +8,9 @@ import { badge, button, note, renew, section, size, tell, when } from "../view.j
 import { downloadFile } from "./download.js";
 import { can } from "./guard.js";
 import { copyObject, headObject } from "./objects.js";
+import { isFolder } from "./paths.js";
+import { deletesFiles, findRules } from "./rules.js";
 import { restoreWarning } from "./versioning.js";
-import { childText, getConfiguration } from "./xml.js";
 
 /** @typedef {{key: string, id: string, latest: boolean, size?: number, modified: string}} Version */
 
@@ -52,17 +53,8 @@ async function restoreVersion(bucket, { key, id }) {
  * @param {string} bucket
  * @param {string} key
  */
-async function mayExpire(bucket, key) {
-  if (!await mayCall("s3:GetLifecycleConfiguration", `arn:aws:s3:::${bucket}`)) return true;
-  try {
-    const root = await getConfiguration(bucket, "", "lifecycle");
-    return [...root?.children || []].some((rule) => childText(rule, "Status") === "Enabled"
-      && rule.querySelector("Expiration > Days, Expiration > Date")
-      && key.startsWith(rule.querySelector("Prefix")?.textContent || ""));
-  } catch (/** @type {any} */ error) {
-    return error.code !== "NoSuchLifecycleConfiguration" && error.status !== 501;
-  }
-}
+const mayExpire = (bucket, key) =>
+  findRules(bucket, [key], deletesFiles).then((rules) => rules?.length !== 0, () => true);
 
 /**
  * Removes the delete markers above a file's content, the current one last, if that restores the file permanently.
@@ -88,11 +80,14 @@ const copyExceedsQuota = "The file must be restored as a copy, because of your p
  * Restores the last content of a deleted file. A copy is the second choice, because it counts toward quotas.
  * @param {string} bucket
  * @param {string} key
+ * @param {string} [seen] the version that the user has chosen
  */
-export async function restoreDeleted(bucket, key) {
+export async function restoreDeleted(bucket, key, seen) {
   const versions = await listVersions(bucket, key), at = versions.findIndex(({ size }) => size !== undefined);
   if (at < 0) throw new Error("No earlier version exists.");
-  if (versions[at].latest) return;
+  if (seen && versions[at].id !== seen) throw new Error("The file has a newer version. Load the page again.");
+  if (versions[at].latest && isFolder(key)) return;
+  if (versions[at].latest) throw new Error("The file exists again. Its deleted content is under Earlier versions.");
   await removeMarkers(bucket, key, versions.slice(0, at));
   const [current] = await listVersions(bucket, key);
   if (current?.size !== undefined) return;
@@ -126,7 +121,9 @@ export const versionsSection = (bucket, key, permissions) => section("Earlier ve
   const versions = await listVersions(bucket, key), { access } = await permissions;
   if (versions.every(({ latest, size }) => latest && size !== undefined)) return note("No earlier versions.");
   const restore = async (/** @type {Version} */ version) => {
-    const run = () => restoreVersion(bucket, version), done = "The version is restored.";
+    const isDeletedContent = version === versions.find(({ size }) => size !== undefined); // it is not the current one
+    const run = () => (isDeletedContent ? restoreDeleted(bucket, key, version.id) : restoreVersion(bucket, version));
+    const done = "The version is restored.";
     const isLoss = version.id !== "null" && versions.some(({ id, size }) => id === "null" && size !== undefined);
     const text = isLoss && await restoreWarning(bucket);
     if (text) {
