@@ -6,7 +6,7 @@ import { copier } from "../form.js";
 import { button, element, empty, note, title } from "../view.js";
 import { ask, mayAsk } from "../components/accessrequest.js";
 import { allowedTitle } from "../components/credential.js";
-import { above, entryOf, often, together } from "../components/denied.js";
+import { above, entryOf, isWhollyAllowed, often, together } from "../components/denied.js";
 import { tellWhy } from "../components/explanation.js";
 
 const missing = element("p", { class: "warning", hidden: true }, "Some S3 servers did not respond, so requests may be missing here. Try again in a moment.");
@@ -32,7 +32,7 @@ const newer = async (last) => together((await newest(100)).filter((r) => !last |
 
 const explain = async (r) => {
   const answer = await v1("POST", ["caller", "explain"], { body: r.explain });
-  return tellWhy(answer.effect === "ALLOW" ? allowedTitle(r) : "Why the request is denied", "You", answer);
+  return tellWhy(isWhollyAllowed(r, answer) ? allowedTitle(r) : "Why the request was denied", "You", answer);
 };
 
 // message is what S3 servers answer, for an administrator: the page Access reads it.

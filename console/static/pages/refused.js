@@ -9,14 +9,19 @@ const about = element("p", { class: "note" });
 // day is how many requests were refused in the last 24 hours. The store leaves the hours out when there were none.
 const day = (hours = {}) => Object.values(hours).reduce((sum, n) => sum + n, 0);
 
+const maxRow = 5000; // requests, as many as the store drafts a policy for
+
 async function* records({ search }) {
   await loadAccountNames();
+  const read = [];
   let Marker;
   do {
     const { refused, marker, silent_nodes = [], silent_sidecars = [], complete_since: complete, by_hour: hours } = await newest(1000, { search, Marker });
     const missing = [...silent_nodes, ...silent_sidecars];
     about.replaceChildren(element("span", {}, `${many(day(hours), "request")} in the last 24 hours. `), missing.length ? `These hosts did not respond, so requests may be missing: ${missing.join(", ")}.` : complete ? element("span", {}, "Complete since ", when(complete), ".") : "Older requests may be missing.");
-    yield* together(refused);
+    read.push(...refused);
+    const endsInRun = marker && together(read.slice(-2)).length === 1; // the next page may continue that row
+    if (!endsInRun || read.length >= maxRow) yield* together(read.splice(0));
     Marker = marker;
   } while (Marker);
 }
