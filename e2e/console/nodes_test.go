@@ -104,9 +104,10 @@ func TestTheClusterPageShowsThePresent(t *testing.T) {
 	b.part("a node that hangs", func(*testing.T) {
 		check(syscall.Kill(f.NodeProcess(0), syscall.SIGSTOP))
 		defer syscall.Kill(f.NodeProcess(0), syscall.SIGCONT)
+		b.seeAfterPolling(`is not responding, so this page is outdated`) // before any read has timed out
 		b.run(`const timer = setInterval(() => { expire(); pass(); }, 200), sections = [...document.querySelectorAll("main section")];
 			await patiently("errors", () => sections.every((one) => one.innerText.includes("not responding"))).finally(() => clearInterval(timer))`)
-		b.see("The cluster is not responding")
+		b.see("Open the console on another node.")
 		b.photographAll("node-hangs")
 	})
 

@@ -66,20 +66,39 @@ const summaries = {
   outage: ["The service has an outage", "bad"],
 };
 
-/** @param {string} state */
+// silence has a text while the node that serves the console does not respond. The other nodes may be healthy.
+export const silence = element("p", { class: "problem", role: "alert" });
+
+const maxSilence = 10000; // milliseconds: two polls
+
+/** @param {string} state of the service, or "silent" */
 function indicate(state) {
-  const [text, mood] = summaries[state] || ["The cluster is not responding", "bad"];
+  const failure = `The ${state === "silent" ? "node at " + location.host : "cluster"} is not responding`;
+  const [text, mood] = summaries[state] || [failure, "bad"];
+  const advice = state === "silent" ? `${failure}, so this page is outdated. Open the console on another node.` : "";
+  if (silence.textContent !== advice) silence.textContent = advice; // a screen reader announces each change
   indicator.replaceChildren(element("span", { class: "dot " + mood }), text);
 }
 
 // readHealth returns the checks, and updates the indicator, so that it never contradicts the page.
 export async function readHealth() {
+  let isLate = false;
+  const timer = setTimeout(() => {
+    isLate = true;
+    indicate("silent");
+  }, maxSilence);
   try {
-    const { state, checks } = await v1("GET", ["health"]);
-    indicate(state);
-    return checks;
+    let health = await v1("GET", ["health"]);
+    if (isLate) { // a node that has just resumed has not heard from the leader yet
+      await new Promise((resolve) => setTimeout(resolve, 2000));
+      health = await v1("GET", ["health"]);
+    }
+    indicate(health.state);
+    return health.checks;
   } catch (error) {
-    indicate("");
+    indicate(error.code === "Unreachable" ? "silent" : "");
     throw error;
+  } finally {
+    clearTimeout(timer);
   }
 }

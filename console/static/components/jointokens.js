@@ -1,4 +1,4 @@
-// The members that have joined with a token, the unused tokens, and the steps that add a member.
+// The hosts that have joined with a token, the unused tokens, and the steps that add a member.
 
 import { may, v1, who } from "../api.js";
 import { copied, dialog, risky } from "../form.js";
@@ -37,27 +37,37 @@ const describeState = ({ state, used, expires }) => ({
 })[state] || state;
 
 /**
- * A node has its button in the table of nodes.
- * @param {Token} token
+ * Returns a predicate for the hosts that were removed. Nodes still list them for a while after their last contact.
+ * @param {Host[]} hosts
+ * @returns {Promise<(host: Host) => boolean>}
  */
-function offerRemoval({ id, kind, name, used }) {
+export async function removalTest(hosts) {
+  if (!may("doorward:ListJoinTokens") || hosts.every((host) => host.connected || !host.token)) return () => false;
+  const { tokens } = await v1("GET", ["cluster", "tokens"]);
+  return (host) => !!host.token && !tokens.some(({ id, state }) => id === host.token && state === "used");
+}
+
+/** @param {Token} token */
+function offerRemoval({ id, name, used }) {
   // The store rejects the deletion of an unused token if a host has joined since the row was shown.
   const remove = () => v1("DELETE", ["cluster", "tokens", id], { parameters: used ? {} : { unused: true } });
-  if (!used) return risky("Delete", "this join token", "No host can join with it any more.", remove, renew);
+  const what = `the join token ${name ? "for " + name : id}`;
+  if (!used) return risky("Delete", what, "No host can join with it any more.", remove, renew);
   const effect = "This host will stop serving S3 requests when its cached identities expire, "
     + "by default after 15 minutes. Until then, it receives no revocations. To return, it needs a new join token.";
-  return kind !== "node" && risky("Remove", name, effect, remove, renew);
+  return risky("Remove", name, effect, remove, renew);
 }
 
 // Hosts join by a token only if the cluster issues their certificates, which it does not in dev mode.
 export const hasAuthority = async () => !!(await v1("GET", ["cluster"])).authority;
 
-export const joinTokens = () => section("Members and join tokens", async () => {
+export const joinTokens = () => section("Join tokens", async () => {
   if (!await hasAuthority()) return undefined;
   const [{ tokens }, hosts] = await Promise.all([v1("GET", ["cluster", "tokens"]), listHosts()]);
-  if (!tokens.length) return note("No join tokens. A join token admits a new node or gateway.");
-  return table(["Name", "Kind", "State", ""], tokens, (token) => [
-    token.name || "Any", describeKind(token, hosts), describeState(token),
+  const shown = tokens.filter(({ kind, used }) => kind !== "node" || !used); // nodes have their own table
+  if (!shown.length) return note("No join tokens. A join token admits a new node or gateway.");
+  return table(["Name", "Kind", "State", ""], shown, (token) => [
+    token.name || ["Any", note(token.id)], describeKind(token, hosts), describeState(token),
     may("doorward:DeleteJoinToken") && offerRemoval(token),
   ]);
 }, () => may("doorward:CreateJoinToken") && button("Add a node or gateway", addMember));

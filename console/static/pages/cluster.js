@@ -5,11 +5,11 @@ import { copied, dialog, risky } from "../form.js";
 import { polled } from "../poll.js";
 import { table } from "../table.js";
 import { badge, button, code, element, facts, many, note, number, renew, section, size, span, title, when } from "../view.js";
-import { condition, labelOf, readHealth, stateBadge, withLocalTimes } from "../components/health.js";
-import { hasAuthority, joinTokens } from "../components/jointokens.js";
+import { condition, labelOf, readHealth, silence, stateBadge, withLocalTimes } from "../components/health.js";
+import { hasAuthority, joinTokens, removalTest } from "../components/jointokens.js";
 
 export const cluster = () => polled([title("System", may("doorward:SaveSnapshot") && button("Back up", backup)),
-  status(), nodes(), may("doorward:ListSidecars") && hosts(), may("doorward:ListJoinTokens") && joinTokens(), certificates(), store()]);
+  silence, status(), nodes(), may("doorward:ListSidecars") && hosts(), may("doorward:ListJoinTokens") && joinTokens(), certificates(), store()]);
 
 // whole is a text that does not break across lines.
 const whole = (text) => element("span", { class: "whole" }, text);
@@ -50,11 +50,10 @@ const nodes = () => section("Nodes", async (again) => {
       [addressed(m), m.id === cluster.node && badge("this node")], m.role,
       m.healthy ? badge("Healthy", "good") : [badge("Unhealthy", "bad"), " ", withLocalTimes(withAddresses(m.reason, cluster.members))], whole(number(m.lag)),
       m.free_bytes > 0 && `${m.disk_ms.toFixed(1)} ms, ${size(m.free_bytes)} free`, showVersion(m.version), when(m.certificate_expires),
-      may("doorward:ChangeMembers") && cluster.members.length > 1 && [
+      may("doorward:ChangeMembers") && cluster.members.length > 1 && element("div", { class: "buttons" },
         m.role === "follower" && m.healthy && button("Promote to voter", async () => { await change(m.id, "promote"); again(); }),
         m.role === "voter" && m.healthy && button("Make leader", async () => { await v1("POST", ["cluster", "transfer"], { body: { to: m.id } }); again(); }),
-        risky("Remove", m.address || m.id, "The node is removed from the cluster permanently. To rejoin, it needs an empty data directory.", () => change(m.id, "remove"), again),
-      ],
+        risky("Remove", m.address || m.id, "The node is removed from the cluster permanently. To rejoin, it needs an empty data directory.", () => change(m.id, "remove"), again)),
     ]),
   ];
 });
@@ -68,9 +67,10 @@ const hosts = () => section("Gateways", async () => {
   const { sidecars, silent_nodes } = await v1("GET", ["sidecars"]);
   const missing = silent_nodes && element("p", { class: "problem" }, "These nodes did not respond: " + withAddresses(silent_nodes.join(", "), await listMembers()));
   if (!sidecars.length) return missing || note("No gateway is connected. A gateway authorizes the requests to its S3 server.");
+  const isRemoved = await removalTest(sidecars);
   return [missing, table(["Host", "State", "Lag", "Last contact", "Decisions/s", "Version"], sidecars, (s) => [
     [s.name, s.connected && !s.has_gateway && [" ", badge("Sidecar")]],
-    s.connected ? badge("Connected", "good") : badge("Disconnected", "bad"), whole(number(s.lag)), whole(lastContact(s)),
+    s.connected ? badge("Connected", "good") : isRemoved(s) ? badge("Removed") : badge("Disconnected", "bad"), whole(number(s.lag)), whole(lastContact(s)),
     number(s.decisions_per_second), showVersion(s.version),
   ])];
 });
