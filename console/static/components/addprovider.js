@@ -1,7 +1,7 @@
 // The dialog that registers an identity provider and allows sign-in with it.
 
 import { might, query, v1, who } from "../api.js";
-import { dialog, given } from "../form.js";
+import { dialog, given, wrong } from "../form.js";
 import { home } from "../oidc.js";
 import { element, go, note } from "../view.js";
 import { whole } from "./allornone.js";
@@ -53,6 +53,27 @@ export function addProvider() {
   });
 }
 
+const thumbprintField = {
+  name: "thumbprint", label: "SHA-1 thumbprint", hint: "Copy it from the provider's own host.", required: true,
+};
+
+/** @param {{thumbprint: string}} values */
+const readThumbprint = ({ thumbprint }) => thumbprint.replace(/[\s:]/g, "").toLowerCase();
+
+/**
+ * @param {string} arn
+ * @param {() => void} again
+ */
+export const replaceThumbprint = (arn, again) => dialog({
+  title: "Replace the thumbprint", verb: "Replace", again, done: "The thumbprint is replaced.",
+  text: "The nodes will trust the certificate with this thumbprint instead of those that are stored.",
+  fields: [thumbprintField],
+  request: readThumbprint,
+  run: (thumbprint) => query("UpdateOpenIDConnectProviderThumbprint", {
+    OpenIDConnectProviderArn: arn, "ThumbprintList.member.1": thumbprint,
+  }),
+});
+
 /**
  * createProvider registers a provider. If the nodes do not trust its certificate, it asks for the thumbprint.
  * @param {Record<string, string>} parameters
@@ -61,12 +82,14 @@ const createProvider = (parameters) => query("CreateOpenIDConnectProvider", para
   if (error.reason !== "UntrustedCertificate") throw error;
   const created = await dialog({
     title: "Trust this certificate?", verb: "Trust and add", text: error.message,
-    fields: [
-      { name: "thumbprint", label: "SHA-1 thumbprint", hint: "Copy it from the provider's own host.", required: true },
-    ],
-    run: ({ thumbprint }) => query("CreateOpenIDConnectProvider", {
-      ...parameters, "ThumbprintList.member.1": thumbprint.replace(/[\s:]/g, ""),
-    }),
+    fields: [thumbprintField],
+    request: readThumbprint,
+    run: (thumbprint) => {
+      if (!error.message.split(/\W/).includes(thumbprint)) {
+        throw wrong("thumbprint", "This is not the thumbprint of the certificate that the provider has presented.");
+      }
+      return query("CreateOpenIDConnectProvider", { ...parameters, "ThumbprintList.member.1": thumbprint });
+    },
   });
   if (!created) throw error;
   return created;

@@ -7,7 +7,7 @@ import { face } from "../icons.js";
 import { home } from "../oidc.js";
 import { table } from "../table.js";
 import { badge, button, code, element, facts, go, head, link, named, note, section, title, when } from "../view.js";
-import { addProvider, redirectURI } from "../components/addprovider.js";
+import { addProvider, redirectURI, replaceThumbprint } from "../components/addprovider.js";
 import { hostOf, mappedRoles } from "../components/groupmapping.js";
 import { directoryHomeFolders } from "../components/homefolders.js";
 import { attachToEntry, changeEntry } from "../components/ldapentry.js";
@@ -84,7 +84,9 @@ export function provider(arn) {
 const connection = (given, again) => [
   facts({ State: health(given), "Last error": given.problem, "Issuer URL": given.url, ARN: code(given.arn), "Keys fetched": when(given.keys_fetched) }),
   element("div", { class: "buttons" }, given.pending && who.operator && might("iam:CreateOpenIDConnectProvider") && risky("Allow", given.url,
-    "The nodes will connect to this URL and to the URLs that the provider returns. These URLs may be in the internal network of the nodes.", () => v1("POST", ["identity-providers", given.arn, "allow"]), again)),
+    "The nodes will connect to this URL and to the URLs that the provider returns. These URLs may be in the internal network of the nodes.", () => v1("POST", ["identity-providers", given.arn, "allow"]), again),
+    given.problem && !given.url.startsWith("http:") && might("iam:UpdateOpenIDConnectProviderThumbprint")
+      && button("Replace the thumbprint", () => replaceThumbprint(given.arn, again))),
 ];
 
 const clientIDs = ({ arn, client_ids }, again) => [
