@@ -241,13 +241,18 @@ const registeringActions = ["PUT /v1/buckets/{name}", "POST /v1/undo", "POST /v1
 
 /**
  * Returns the effects of a change, corrected where the records alone would mislead. Some calls add or remove a bucket
- * only in the store, not at the S3 server. A tenant sees the root key of its new account, but not the account's record.
+ * only in the store, not at the S3 server. A tenant sees the root key of its new or deleted account, but not the
+ * account's record.
  * @param {{action?: string, effects: Effect[]}} change
  * @returns {Effect[]}
  */
 export function effectsOf({ action = "", effects }) {
   if (action === "POST /v1/accounts" && effects.length > 0 && effects.every(({ what }) => what)) {
     return [{ of: effects[0].of, change: "added" }, ...effects];
+  }
+  const ofAccount = effects.filter(({ of }) => kindOf(of) === "account");
+  if (action === "DELETE /v1/accounts/{account}" && ofAccount.every(({ what }) => what)) {
+    return [{ of: ofAccount[0]?.of || "account/", change: "removed" }, ...effects];
   }
   return effects.map((effect) => {
     const isBucketItself = kindOf(effect.of) === "bucket" && !effect.what && effect.change !== "changed";

@@ -2,7 +2,7 @@
 
 import { listed, many, shortDate } from "./amounts.js";
 import { deriveEffects, recordOfCall } from "./calleffects.js";
-import { effectsOf, findWording, lastName, parseLeniently, summarizeEffects } from "./effects.js";
+import { describeEffect, effectsOf, findWording, lastName, parseLeniently, summarizeEffects } from "./effects.js";
 import { toInfinitive } from "./tense.js";
 import { given } from "./words.js";
 
@@ -55,6 +55,7 @@ const purposes = {
  * @type {Record<string, (parameters: CallParameters, call: any) => string>}
  */
 const sentences = {
+  "POST /v1/accounts/{account}/root-key": (p) => `replaced the root key of ${subjectOf(p) || "an account"}`,
   "POST /v1/links": (p, { time }) => `shared ${withoutScheme(p.resource) || "a file"}`
     + (time && p.seconds ? ` until ${shortDate(Date.parse(time) + 1000 * Number(p.seconds), undefined)}` : ""),
   "POST /v1/access-requests": (p) =>
@@ -149,7 +150,7 @@ export function findPhrase(call) {
   const { action, calls: [first] = [] } = call, parameters = call.parameters || {};
   const effects = deriveEffects(call);
   if (effects?.every(findWording)) return summarizeEffects(effects).text;
-  return purposes[action] || sentences[action]?.(parameters, call).trim()
+  return sentences[action]?.(parameters, call).trim() || purposes[action]
     || first && findPhrase(first) // the IAM call that a call of MinIO's admin API made
     || describeByName(action, parameters);
 }
@@ -171,6 +172,11 @@ export function describeEntry({ call, change }) {
   if (!change || call?.action === "POST /v1/links") return { text: describeCall(call) };
   const purpose = purposes[change.action];
   if (!change.effects.length) return { text: purpose || (call ? describeCall(call) : "changed nothing") };
+  // A tenant's history lacks the record of its account, but the call has the changes to that.
+  const isPartial = change.action === "PATCH /v1/accounts/{account}"
+    && change.effects.every((/** @type {{what?: string}} */ { what }) => what === "limits");
+  const derived = isPartial && call && deriveEffects(call) || [];
+  if (derived.length > change.effects.length) return { text: listed(derived.map(describeEffect)) };
   const { text, omitted } = summarizeEffects(effectsOf(change)), others = omitted + (change.more || 0);
   const related = others > 0 ? `with ${many(others, "related change")}` : undefined;
   return purpose ? { text: purpose, remark: [text, related].filter(Boolean).join(", ") } : { text, remark: related };

@@ -78,6 +78,15 @@ const hasChanged = (call) => !isSignOut(call)
 const listCalls = ({ entries, changes = [] }) =>
   entries.map(({ record }) => ({ ...record, changed: changes.includes(record.sequence) }));
 
+/** Returns a filter that passes one record of each call. A call has a record for each of its commits. */
+function firstOfItsCall() {
+  const seen = new Set();
+  return (/** @type {any} */ { request, action, outcome, parameters }) => {
+    const key = JSON.stringify([request, action, outcome, parameters]);
+    return !request || !seen.has(key) && !!seen.add(key);
+  };
+}
+
 /** @param {Query} query */
 const callFilters = ({ show = "", search, user, accessKey }) => ({
   search,
@@ -137,16 +146,18 @@ export class ChangeSearch {
     const parameters = { ...callFilters(this.query), after: this.sequence, limit: 1000 };
     const page = await v1("GET", ["audit"], { parameters });
     this.sequence = Math.max(this.sequence, page.next || 0);
-    const wanted = listCalls(page).map((call) => ({ call })).filter((entry) => isWanted(entry, this.query));
+    const wanted = listCalls(page).filter(firstOfItsCall()).map((call) => ({ call }))
+      .filter((entry) => isWanted(entry, this.query));
     return this.addChanges(wanted);
   }
 
   /** Yields pages of the audit log. */
   async* readCalls() {
     if (!this.readsCalls) return;
+    const isFirst = firstOfItsCall();
     for (let position, limit = pageSize; ; limit = 500) {
       const { records, next } = await this.fetchCalls(position, limit);
-      yield records;
+      yield records.filter(isFirst);
       position = next;
       if (!position || this.isOverview) return;
     }
