@@ -20,6 +20,7 @@ window.fetch = (url, options = {}) => {
 	const read = String(url).replace(/(Marker|since|from|to)=[^&]*/g, "") + (options.body || "");
 	reads.add(read);
 	if (read !== window.hung) return real(url, options);
+	window.intercepted = true;
 	setTimeout(lastTimeout);
 	return new Promise((resolve, reject) => options.signal.addEventListener("abort", () => reject(options.signal.reason)));
 };`
@@ -53,10 +54,13 @@ func TestAPageSaysWhatItCouldNotRead(t *testing.T) {
 			reads.clear();
 			await reopen();
 			const whole = headings();
+			let hasHung = false;
 			for (const read of [...reads]) {
 				if (read === "/v1/accounts?MaxItems=1000") continue; // accounts are then shown by their IDs
 				window.hung = read;
+				window.intercepted = false;
 				await reopen();
+				hasHung ||= window.intercepted;
 				if (!complains(main) && headings() !== whole) faults.push(read + " fails silently: " + main.innerText);
 				window.hung = undefined;
 				const sections = [...main.querySelectorAll("section")].filter((section) => section.again);
@@ -64,6 +68,7 @@ func TestAPageSaysWhatItCouldNotRead(t *testing.T) {
 				await settled();
 				if (sections.some(complains)) faults.push("the failure of " + read + " is cached");
 			}
+			if (!hasHung) faults.push("no read was intercepted");
 			return faults`, page)
 		for _, fault := range faults.([]any) {
 			t.Errorf("#/%s: %s", page, fault)
