@@ -97,7 +97,7 @@ func TestAnIncompleteRecordIsNeverAllowedNow(t *testing.T) {
 		"an older sidecar": func(r *iam.RefusedRequest) { r.IsCounted = false },
 	} {
 		drafts := decodeAnswer[v1.Drafts](t, w.draft(w.recordWith("s3:DeleteObject", "a", change)))
-		if r := w.listDenied("").Requests[0]; r.AllowedNow || len(r.Undetermined) == 0 || drafts.Complete {
+		if r := w.listDenied("").Requests[0]; r.AllowedNow || !r.Incomplete || len(r.Undetermined) == 0 || drafts.Complete {
 			t.Errorf("%s: complete: %t, %+v", name, drafts.Complete, r)
 		}
 	}

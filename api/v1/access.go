@@ -231,6 +231,8 @@ type RefusedRequest struct {
 	Further []Lack `json:"further,omitempty"`
 	// Omitted counts the permissions that the request lacked or may have lacked, and that are not recorded.
 	Omitted int `json:"omitted,omitempty"`
+	// Incomplete is set if Omitted is positive or unknown.
+	Incomplete bool `json:"incomplete,omitempty"`
 	// Operation is set if Resource stands for every object of a folder. It is the S3 operation that needs Action on all of them.
 	Operation string `json:"operation,omitempty"`
 }

@@ -227,11 +227,11 @@ func (a *app) draftWholeRequest(ctx context.Context, c *client.Client, r *v1.Ref
 	}) {
 		a.say("Warning: a version is null or not recorded, so the policy can apply to every version, including the current one.")
 	}
-	if r.Omitted > 0 {
-		a.say("Warning: the policy can lack permissions of the request that are not recorded: %d.", r.Omitted)
+	if r.Incomplete {
+		a.say("Warning: the record is incomplete, so the request may need other objects or actions too.")
 	}
 	if len(r.Further) == 0 {
-		return r.Omitted == 0, nil
+		return !r.Incomplete, nil
 	}
 	drafts, _, err := client.Do(ctx, c, v1.DraftPolicies, v1.DeniedIDs{IDs: []string{r.ID}})
 	if err != nil {
