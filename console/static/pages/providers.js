@@ -48,7 +48,7 @@ export const providers = () => [
 // mapped are the cells for a policy of an entry of the directory.
 const mapped = ({ dn, policy, arn, file }, again) => [
   code(dn), arn ? link(policy, "policies", arn) : [policy, " ", badge("Does not exist", "bad")],
-  file ? "From the nodes' file ldap.policies" : might("iam:DetachGroupPolicy") && risky("Detach", policy, `The users of ${dn} lose the policy within ten minutes.`, () => changeEntry("detach", dn, arn), again),
+  file ? "From the nodes' file ldap.policies" : might("iam:DetachGroupPolicy") && risky("Detach", policy, `The users of ${dn} lose the policy, and their sessions are revoked.`, () => changeEntry("detach", dn, arn), again),
 ];
 
 // tryLogin shows what somebody could do, without signing in.
