@@ -19,3 +19,21 @@ func FuzzConditions(f *testing.F) {
 		}
 	})
 }
+
+// A lack is recorded exactly and once, or not at all.
+func FuzzLacks(f *testing.F) {
+	for _, key := range []string{"", "a/b", "a\tb", "x\ns3:DeleteObject\tsecret", "\xff", strings.Repeat("x", MaxLacks)} {
+		f.Add("s3:GetObject", key, "null")
+	}
+	f.Fuzz(func(t *testing.T, action, key, version string) {
+		Lacks(key).List()
+		lack, want := Lack{action, key, version}, []Lack(nil)
+		once, isRecorded := Lacks("").With(lack)
+		if isRecorded {
+			want = []Lack{lack}
+		}
+		if twice, _ := once.With(lack); twice != once || len(once) > MaxLacks || !slices.Equal(once.List(), want) {
+			t.Errorf("%q is recorded as %q, and then as %q", lack, once, twice)
+		}
+	})
+}

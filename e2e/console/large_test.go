@@ -107,13 +107,13 @@ func TestTwoListsOfAPageAreSearched(t *testing.T) {
 		}
 	}
 	b.run(`await patiently("what was searched for", () => !document.body.innerText.includes("for-monitoring"))`)
-	shown("nightly-backup for-pipeline")
+	shown("nightly-backup unrestricted for-pipeline")
 	b.reload()
 	b.press("Open with your secret key")
 	b.fill("Secret key", password)
 	b.press("Open")
 	b.see("nightly-backup")
-	shown("nightly-backup for-pipeline")
+	shown("nightly-backup unrestricted for-pipeline")
 
 	b.run(`await visit("#/users/alice/sessions?session=monitor")`)
 	shown("for-monitoring")
