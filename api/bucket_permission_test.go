@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -65,6 +66,26 @@ func TestOnlyADenyMatchesBothARNsOfABucket(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestADenyOnTheOperatorsBucketSparesTheReportsOfTenants(t *testing.T) {
+	t.Parallel()
+	w := newWorldAs(t, call.Config{Usage: func(context.Context, iam.UsageOf) ([]iam.Usage, []string, error) { return nil, nil, nil }})
+	w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
+	w.mustJSON(w.root, "PUT", "/v1/buckets/payroll", `{"account":"000000000000"}`)
+	w.mustJSON(w.root, "PUT", "/v1/buckets/results", `{"account":"physics"}`)
+	for i, row := range []struct {
+		bucket string
+		status int
+	}{{"payroll", 200}, {"results", 403}, {"pay*", 403}, {"unrecorded", 403}} {
+		caller := w.user(fmt.Sprint("billing", i), allow("*", "*"), deny("*", "arn:aws:s3:::"+row.bucket))
+		w.want(w.json(caller, "GET", "/v1/usage", ""), 403, "AccessDenied")
+		w.sent = http.Header{call.AccountHeader: {"physics"}}
+		if a := w.json(caller, "GET", "/v1/usage", ""); a.status != row.status {
+			t.Errorf("with a Deny on %s, the tenant's usage gets %d", row.bucket, a.status)
+		}
+		w.sent = nil
 	}
 }
 

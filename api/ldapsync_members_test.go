@@ -94,6 +94,16 @@ func TestADetachHoldsBackOnlyUsersWhomTheDirectoryDoesNotShow(t *testing.T) {
 	}
 }
 
+func TestADetachRevokesTheSessionsOfFormerMembers(t *testing.T) {
+	t.Parallel()
+	s := newLDAPSite(t)
+	s.people["c0"] = ldap.Person{DN: "uid=c0", Name: "c0"}
+	s.want(s.changeEntry("detach", "cn=contractors", auditorARN), 200, "")
+	if former, other := s.call(s.sessions["c0"], "ListUsers").status, s.call(s.sessions["e0"], "ListUsers").status; former == 200 || other != 200 {
+		t.Errorf("the session of a former member gets %d, and that of an employee %d", former, other)
+	}
+}
+
 func TestAMappingIsChangedIfTheDirectoryFails(t *testing.T) {
 	t.Parallel()
 	s := newLDAPSite(t)

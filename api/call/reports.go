@@ -2,6 +2,7 @@ package call
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/doorward/doorward/api/guard"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -17,7 +18,7 @@ func (c *Authorization) checkAllBuckets(permission string, t Target) error {
 		return nil
 	}
 	parse := func(kind policy.Kind, text string) *policy.Document {
-		return widenReportDenies(c.Node.Document(kind, text))
+		return c.widenReportDenies(c.Node.Document(kind, text))
 	}
 	d := c.connection().Evaluate(parse, c.Caller.Policies, c.RequestFor(permission, t))
 	if !guard.Forbids(d) {
@@ -27,14 +28,23 @@ func (c *Authorization) checkAllBuckets(permission string, t Target) error {
 }
 
 // widenReportDenies returns a copy of a document in which each Deny on a bucket has the resource "*".
-func widenReportDenies(d *policy.Document) *policy.Document {
+func (c *Authorization) widenReportDenies(d *policy.Document) *policy.Document {
 	widened := *d
 	widened.Statements = slices.Clone(d.Statements)
 	for i, st := range d.Statements {
-		namesBucket := slices.ContainsFunc(st.Resources.List, func(t policy.Text) bool { return policy.MayNameBucket(t.Value) })
+		namesBucket := slices.ContainsFunc(st.Resources.List, func(t policy.Text) bool {
+			return policy.MayNameBucket(t.Value) && !c.isOutsideEnteredAccount(t.Value)
+		})
 		if st.Effect == policy.Deny && !st.Resources.Not && namesBucket {
 			widened.Statements[i].Resources.List = []policy.Text{{Value: "*"}}
 		}
 	}
 	return &widened
+}
+
+// isOutsideEnteredAccount reports whether a resource is the S3 ARN of a bucket that the account which the operator has entered does not own.
+func (c *Authorization) isOutsideEnteredAccount(resource string) bool {
+	name, isS3 := strings.CutPrefix(resource, "arn:aws:s3:::")
+	b, isRecorded := c.View.Bucket(name)
+	return c.Caller.Inside && isS3 && isRecorded && b.Account != c.Caller.Account
 }

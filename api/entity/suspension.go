@@ -45,7 +45,7 @@ var causes = map[iam.Cause]struct{ reason, remedy string }{
 	iam.SignInTooOld: {"the last sign-in is older than max_sign_in_age",
 		"It ends when the user signs in with the role."},
 	iam.PersonDisabled: {"the same person is disabled as another user",
-		"It ends when that user is enabled and the person signs in."},
+		"It ends when that user is enabled or no longer matches, and the person signs in."},
 	"": {"of a cause that was not recorded",
 		"It ends when the user signs in, or for an LDAP user at the first directory check that confirms the user."},
 }

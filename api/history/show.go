@@ -186,6 +186,8 @@ func show(c *call.Call, e *effect.Effect) v1.Effect {
 	switch e.Aspect {
 	case effect.Enabled:
 		x.Change, x.Before, x.After = "changed", statusName(e.OldExpiry), statusName(e.NewExpiry)
+	case effect.Unmatched:
+		x.Name = "" // of the field
 	case effect.ARN, effect.Origin, effect.Boundary, effect.Role, effect.Tag: // the values of all others are secrets or documents
 		x.Before, x.After = e.OldValue, e.NewValue
 	}

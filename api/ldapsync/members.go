@@ -24,7 +24,7 @@ const memberLookupTime = 20 * time.Second
 func Attach(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
 	g, err := entity.AttachToEntry(c, in)
 	if err == nil && settle.MayAllowMore(c.View, nil, []iam.ARN{in.Policy}) {
-		updateMembers(c, g)
+		updateMembers(c, g, in.Policy)
 	}
 	return nil, err
 }
@@ -33,13 +33,13 @@ func Attach(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
 func Detach(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
 	g, err := entity.DetachFromEntry(c, in)
 	if g != nil { // a user who cannot be changed spares no other
-		updateMembers(c, g)
+		updateMembers(c, g, in.Policy)
 	}
 	return nil, err
 }
 
 // updateMembers applies a committed change of a mapping to the members of its entry. It continues if the caller leaves.
-func updateMembers(c *call.Call, g *iam.Group) {
+func updateMembers(c *call.Call, g *iam.Group, policy iam.ARN) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context), call.LongCall)
 	defer cancel()
 	lookupCtx, cancelLookups := context.WithTimeout(ctx, memberLookupTime)
@@ -47,7 +47,7 @@ func updateMembers(c *call.Call, g *iam.Group) {
 	check := newCheck(lookupCtx, c.Node, g.Account, c.Node.Now())
 	err := errNoSettings
 	if check.directory != nil {
-		err = check.checkMembers(g)
+		err = check.checkMembers(g, policy)
 		check.ctx = ctx // the members that were found are saved in any case
 		err = errors.Join(err, check.apply())
 	}
@@ -63,7 +63,7 @@ var errUnconfirmedMember = errors.New("the directory does not confirm a member")
 
 // checkMembers selects the changes for the users and sessions that the directory shows in an entry. None is held back, because the
 // administrator has caused it, and no accident of the directory.
-func (c *directoryCheck) checkMembers(g *iam.Group) error {
+func (c *directoryCheck) checkMembers(g *iam.Group, policy iam.ARN) error {
 	var users, signedIn []*iam.User
 	for u := range c.view.Users(c.account, "") {
 		if u.DN != "" {
@@ -93,7 +93,9 @@ func (c *directoryCheck) checkMembers(g *iam.Group) error {
 		}
 	}
 	for i, s := range sessions {
-		if !isOutside(signedIn[i]) {
+		_, err := c.find(signedIn[i].Name)
+		mayHaveLeft := err == nil && slices.Contains(s.PolicyARNs, policy) // the entry, since the sign-in
+		if !isOutside(signedIn[i]) || mayHaveLeft {
 			c.checkMemberSession(s, signedIn[i])
 		}
 	}

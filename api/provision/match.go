@@ -43,6 +43,9 @@ func listMatches(v *state.View, u *iam.User) (all []v1.SCIMMatch) {
 
 // ClearMatch clears a match by name on all SSO users of a person.
 func ClearMatch(c *call.Call) (*v1.Done, error) {
+	if c.View.Level() < iam.MatchLevel { // Until the floor is 21: no match is stored.
+		return nil, iam.Errorf(iam.InvalidInput, "Matches are stored from cluster version %d. Upgrade the nodes, sidecars and gateways that `doorward status` names.", iam.MatchLevel)
+	}
 	u, err := entity.UserNamed(c, c.Form[v1.UserName.Name])
 	if err != nil {
 		return nil, err

@@ -127,6 +127,7 @@ func (b *browser) createServiceAccount(s store) store {
 	b.Helper()
 	b.visit("#/account")
 	b.press("Create a service account")
+	b.check("Everything that the user can do")
 	b.press("Create")
 	b.see("shown only once")
 	key := b.run(`return [...document.querySelectorAll("dialog code")].map((c) => c.innerText)`).([]any)

@@ -72,6 +72,7 @@ func (l layout) checkSoleDirectory() error {
 		return err
 	}
 	var others error
+	var paths string
 	isRecorded := false
 	for _, e := range entries {
 		file := filepath.Join(l.served(), e.Name())
@@ -79,11 +80,13 @@ func (l layout) checkSoleDirectory() error {
 			isRecorded = true
 		} else if strings.HasPrefix(e.Name(), servedPrefix) {
 			path, _ := os.ReadFile(file) // only for the message
-			others = errors.Join(others, fmt.Errorf("%s has also served another directory, last at %s. If that one has no objects that you need, delete %s", l.metadata, path, file))
+			paths += fmt.Sprintf(", but has recorded %s", path)
+			others = errors.Join(others, fmt.Errorf("%s has also served another directory, last at %s. If your objects are there, name it with --s3-root to the server, "+
+				"and with --objects to --verify and --prune-values. Only if it has no objects that you need, delete %s", l.metadata, path, file))
 		}
 	}
-	if others == nil && !isRecorded {
-		return fmt.Errorf("no start has recorded that %s has the objects: start the server once, with all disks mounted and writable", l.objects)
+	if isRecorded {
+		return others
 	}
-	return others
+	return fmt.Errorf("no start has recorded that %s has the objects%s: name their directory with --objects, or start the server once with its usual --s3-root, and all disks mounted and writable", l.objects, paths)
 }

@@ -24,10 +24,11 @@ func TestPruningSparesTheValuesOfAnotherDirectoryOfObjects(t *testing.T) {
 	wantLog(t, log.String(), "has also served another directory, last at "+dirs.objects)
 	must(t, os.MkdirAll(other.objects+"/stray/folder", 0o700))
 
+	wantVerdicts(t, other, 0, "unchecked: other objects")
 	_, err := prune(t, other, false)
 	wantLog(t, fmt.Sprint(err), "last at "+dirs.objects)
 	_, err = prune(t, dirs, false)
-	_, record, _ := strings.Cut(fmt.Sprint(err), other.objects+". If that one has no objects that you need, delete ")
+	_, record, _ := strings.Cut(fmt.Sprint(err), "no objects that you need, delete ")
 	must(t, os.Remove(record))
 	_, err = prune(t, dirs, false)
 	must(t, err)
@@ -52,7 +53,7 @@ func TestAMovedDirectoryOfObjectsIsRecognized(t *testing.T) {
 	if strings.Contains(log.String(), "another directory") {
 		t.Errorf("the start logs %s", &log)
 	}
-	wantLog(t, fmt.Sprint(layout{objects: t.TempDir(), metadata: dirs.metadata}.checkSoleDirectory()), "last at "+moved.objects)
+	wantLog(t, fmt.Sprint(layout{objects: t.TempDir(), metadata: dirs.metadata}.checkSoleDirectory()), "has recorded "+moved.objects+": name their directory with --objects")
 }
 
 func TestARequestReportsAMissingValueUntilItIsRestored(t *testing.T) {

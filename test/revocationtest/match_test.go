@@ -111,7 +111,7 @@ var matchRules = map[string]func(m *mapped){
 		m.must(m.presentAs("1", named("email", "other@x")))
 		m.wantReads(false, all...)
 	},
-	"clearing needs the permission to lift each restriction": func(m *mapped) {
+	"clearing, or deleting the provisioned user by hand, needs the permission to lift each restriction": func(m *mapped) {
 		path, _ := m.matchAnn()
 		m.block("ann@x")
 		m.query(m.admin, "AttachUserPolicy", "UserName", "ann@x", "PolicyArn", m.blockingPolicy())
@@ -127,6 +127,7 @@ var matchRules = map[string]func(m *mapped){
 		for _, action := range []string{"iam:RemoveUserFromGroup", "iam:DetachUserPolicy", "iam:DeleteUserPolicy", "s3:PutBucketPolicy"} {
 			allowExcept(action, "*")
 			m.wantStatus(m.unmatch(operator, "ann@x"), http.StatusForbidden, action)
+			m.wantStatus(m.tryV1(operator, "DELETE /v1/users/ann@x?cascade=true&allow_sign_in=true", ""), http.StatusForbidden, action)
 		}
 		allowExcept("iam:UpdateUser", m.arn("user/scim/*"))
 		m.wantStatus(m.unmatch(operator, "ann@x"), http.StatusForbidden, "iam:UpdateUser")
