@@ -1,8 +1,8 @@
 // Says in plain words what requests ask for, and why they were refused.
 
 const deeds = {
-  "s3:GetObject": "download", "s3:PutObject": "upload", "s3:DeleteObject": "delete", "s3:ListBucket": "list", "s3:ListAllMyBuckets": "list all buckets", "s3:GetObjectVersion": "download an earlier version of",
-  "s3:DeleteObjectVersion": "delete an earlier version of", "s3:ListBucketVersions": "list earlier versions in", "s3:CreateBucket": "create the bucket", "s3:DeleteBucket": "delete the bucket",
+  "s3:GetObject": "download", "s3:PutObject": "upload", "s3:DeleteObject": "delete", "s3:ListBucket": "list", "s3:ListAllMyBuckets": "list all buckets", "s3:GetObjectVersion": "download a version of",
+  "s3:DeleteObjectVersion": "delete a version of", "s3:ListBucketVersions": "list earlier versions in", "s3:CreateBucket": "create the bucket", "s3:DeleteBucket": "delete the bucket",
   "s3:GetBucketPolicy": "read the policy of", "s3:PutBucketPolicy": "change the policy of", "s3:GetBucketLocation": "get the region of", "s3:ListBucketMultipartUploads": "list incomplete uploads in", "s3:AbortMultipartUpload": "cancel an upload to",
 };
 

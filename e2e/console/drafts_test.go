@@ -23,7 +23,7 @@ func (s store) deleteObjects(t *testing.T, keys ...string) (denied int) {
 
 // TestADraftAllowsWhatItsDialogShows repeats each request afterwards, and those that the dialog has left out.
 func TestADraftAllowsWhatItsDialogShows(t *testing.T) {
-	s, b := startDocs(t, "max", "pia", "vic", "nel", "tag", "lot", "rul")
+	s, b := startDocs(t, "max", "pia", "vic", "nel", "tag", "lot", "rul", "ver")
 	allowThis := func(user string) {
 		b.visit("#/refused?search=user/" + user)
 		b.press("Allow this")
@@ -96,6 +96,25 @@ func TestADraftAllowsWhatItsDialogShows(t *testing.T) {
 		vic.wantResponses(t, http.StatusNoContent, "DELETE docs/v?versionId="+ids[0])
 		vic.wantResponses(t, http.StatusForbidden, "DELETE docs/v?versionId="+ids[1])
 		s.wantFiles(t, "docs/v", "new")
+	})
+	b.part("one of several versions is left out", func(t *testing.T) {
+		ver := s.asUser("ver")
+		var ids []string
+		for _, content := range []string{"old", "new"} {
+			response, _ := s.send(t, "PUT", "docs/w", "", content)
+			ids = append(ids, response.Header.Get("X-Amz-Version-Id"))
+			ver.wantResponses(t, http.StatusForbidden, "DELETE docs/w?versionId="+ids[len(ids)-1])
+		}
+		allowThis("ver")
+		b.see("can be the current one")
+		b.press("Allow")
+		b.see("Choose a scope.")
+		b.check("Only w")
+		b.check("version " + ids[1] + " of docs/w")
+		b.press("Allow")
+		ver.wantResponses(t, http.StatusNoContent, "DELETE docs/w?versionId="+ids[0])
+		ver.wantResponses(t, http.StatusForbidden, "DELETE docs/w?versionId="+ids[1])
+		s.wantFiles(t, "docs/w", "new")
 	})
 	b.part("no scope is chosen for the version null or an incomplete record", func(t *testing.T) {
 		s.asUser("nel").wantResponses(t, http.StatusForbidden, "DELETE docs/hr/a?versionId=null")

@@ -25,10 +25,19 @@ export const isOnVersions = (action) => action.includes("ObjectVersion");
 export const hasNoFixedVersion = ({ action, version_id: id = "null" }) => isOnVersions(action) && id === "null";
 
 /**
- * The recorded version can be the current one.
- * @param {string} action
+ * Deleting several versions of a file can destroy it.
+ * @param {Part[]} parts
  */
-export const verbOf = (action) => deed(action).replace(" an earlier version of", "");
+export function deletesSeveralVersions(parts) {
+  const deleted = parts.filter(({ action }) => action === "s3:DeleteObjectVersion").map(({ resource }) => resource);
+  return new Set(deleted).size < deleted.length;
+}
+
+/**
+ * @param {string} action
+ * @param {string} [versions] replaces the words for one version
+ */
+export const verbOf = (action, versions = "") => deed(action).replace(" a version of", versions);
 
 /** @param {string} resource */
 export function nameResource(resource) {
@@ -55,13 +64,16 @@ export const describeParts = (parts, listing) => [...new Set(parts.map(({ action
   return [i > 0 && ", and to ", verb, " ", strong(listing || listed(widestFirst.map(nameTarget), 3))];
 });
 
+/** @param {Part} part */
+const keyOf = ({ resource, version_id: id }) => JSON.stringify([resource, id]);
+
 /**
- * Returns the fields with which each file and each action can be left out of the first scope.
+ * Returns the fields with which each file, version and each action can be left out of the first scope.
  * @param {Part[]} parts
  * @param {string[]} ticked actions
  */
 export function partFields(parts, ticked) {
-  const files = [...new Set(parts.map(({ resource }) => resource))].map((one) => [one, nameResource(one), true]);
+  const files = [...new Map(parts.map((part) => [keyOf(part), nameTarget(part)]))].map((box) => [...box, true]);
   const actions = [...new Set(parts.map(({ action }) => action))].map((one) => [one, one, ticked.includes(one)]);
   return [{ name: "files", label: "Files", boxes: files }, { name: "actions", label: "Actions", boxes: actions }]
     .filter(({ boxes }) => boxes.length > 1);
@@ -72,7 +84,7 @@ export function partFields(parts, ticked) {
  * @param {{files?: string[], actions?: string[]}} values of partFields
  */
 export const chooseParts = (parts, { files, actions }) =>
-  parts.filter(({ resource, action }) => files?.includes(resource) !== false && actions?.includes(action) !== false);
+  parts.filter((part) => files?.includes(keyOf(part)) !== false && actions?.includes(part.action) !== false);
 
 /**
  * Returns the policy that allows some parts. Statements that differ only in their resources are merged.
