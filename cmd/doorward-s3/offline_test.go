@@ -10,7 +10,11 @@ import (
 func TestTheObjectsCanBeInAnotherDirectory(t *testing.T) {
 	t.Chdir(t.TempDir())
 	folder := &fstest.MapFile{Mode: os.ModeDir}
-	if err := os.CopyFS(".", fstest.MapFS{"data/backend/versions": folder, "data/s3": folder, "files/photos/a": {}, "data/backend/attribute-files": folder}); err != nil {
+	files := fstest.MapFS{
+		"data/backend/versions": folder, "data/backend/attribute-files": folder, "data/s3": folder, "files/photos/a": {},
+		"data/backend/served/directory-1": {}, "files/.vgwlocks/directory-1": {},
+	}
+	if err := os.CopyFS(".", files); err != nil {
 		t.Fatal(err)
 	}
 	var out strings.Builder
