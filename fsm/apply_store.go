@@ -81,7 +81,7 @@ func (s *step) putBucket(c iam.PutBucket) *iam.Error {
 	); err != nil {
 		return err
 	}
-	return s.writeBucket(b)
+	return s.writeBucket(b, s.logsReads(b.Name))
 }
 
 func (s *step) deleteBucket(c iam.DeleteBucket) *iam.Error {

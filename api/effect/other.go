@@ -22,6 +22,7 @@ func (d *differ) bucket(was, is *iam.Bucket) {
 	d.beginSubject(ref(last), "", was != nil, is != nil)
 	d.trust(old.Policy, new.Policy, old.Named, new.Named)
 	d.addOpaque(CreateRequest, "", is != nil && old.CreateRequest != new.CreateRequest)
+	d.addOpaque(ReadLogging, "", is == nil && old.LogsReadsSince != 0) // the fields of a deleted record are not compared otherwise
 }
 
 func (d *differ) provider(was, is *iam.Provider) {

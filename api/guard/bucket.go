@@ -28,6 +28,8 @@ func (g *guard) bucket(e *effect.Effect) error {
 	was, is := cmp.Or(r.Before.Bucket, unrecorded), cmp.Or(r.After.Bucket, unrecorded)
 	choosesBackend := r.Before.Bucket == nil && g.View.Store().Backends != nil
 	switch {
+	case e.Aspect == effect.ReadLogging && !(r.Deletes() && g.Basis.has(DeleteBucket)):
+		return g.readLogging(is.Name)
 	case e.Aspect == effect.Backend && !(choosesBackend && g.Basis.has(CreateBucket)), e.Aspect == effect.Frozen:
 		return g.need(query{permission: "doorward:AssignBucket", on: bucketTarget(is.Name)})
 	case g.Basis.has(DeleteBucket) && (r.Deletes() || e.Aspect == effect.CreateRequest): // a deletion can mark the record first
@@ -37,9 +39,9 @@ func (g *guard) bucket(e *effect.Effect) error {
 			return errNoRule
 		}
 		return g.need(g.onBucket("s3:CreateBucket", &iam.Bucket{Name: is.Name, Account: own}))
-	case *is == (iam.Bucket{Name: is.Name, Account: unrecorded.Account, Backend: was.Backend, Frozen: was.Frozen}) && g.isBeingDeleted(was.Account) && g.need(onAccount("doorward:DeleteAccount", g.View, was.Account)) == nil:
+	case *is == (iam.Bucket{Name: is.Name, Account: unrecorded.Account, Backend: was.Backend, Frozen: was.Frozen, LogsReadsSince: was.LogsReadsSince}) && g.isBeingDeleted(was.Account) && g.need(onAccount("doorward:DeleteAccount", g.View, was.Account)) == nil:
 		return nil
-	case was.Account != is.Account, was.CreateRequest != is.CreateRequest, r.Deletes(), e.Aspect == effect.Exists && is.Policy == "", choosesBackend:
+	case was.Account != is.Account, was.CreateRequest != is.CreateRequest, r.Deletes(), e.Aspect == effect.Exists && is.Policy == "" && is.LogsReadsSince == 0, choosesBackend:
 		if err := g.need(query{permission: "doorward:AssignBucket", on: bucketTarget(is.Name)}); err != nil {
 			return err
 		}
@@ -50,6 +52,14 @@ func (g *guard) bucket(e *effect.Effect) error {
 		}
 	}
 	return g.bucketPolicy(was, is, e.Aspect == effect.Named)
+}
+
+// readLogging authorizes turning the logging of a bucket's reads on or off.
+func (g *guard) readLogging(name string) error {
+	if !g.seesBucket(name) {
+		return iam.Errorf(iam.NoSuchEntity, "The store has no record of bucket %s.", name)
+	}
+	return g.need(query{permission: "doorward:SetReadLogging", on: bucketTarget(name)})
 }
 
 // bucketOfDependent returns the bucket of the link or the approvers that an effect deletes, or of the pending access request that

@@ -75,6 +75,7 @@ var commands = map[reflect.Type]commandRule{
 	reflect.TypeFor[iam.SetLimits]():               byEffects,
 	reflect.TypeFor[iam.SetOrigin]():               byEffects,
 	reflect.TypeFor[iam.SetProfileRole]():          byEffects,
+	reflect.TypeFor[iam.SetReadLogging]():          byEffects,
 	reflect.TypeFor[iam.SetTags]():                 byEffects,
 	reflect.TypeFor[iam.UpdateAccessKey]():         byEffects,
 	reflect.TypeFor[iam.UpdateAccount]():           byEffects,

@@ -97,7 +97,7 @@ var rules = map[iam.Table]rule{
 	iam.TableStore:           {authorize: (*guard).store, aspects: []effect.Aspect{effect.Alias, effect.Backend}},
 	iam.TableAccessKeys:      {authorize: (*guard).accessKey, anyAccount: true, aspects: slices.Concat(serviceAccountAspects, []effect.Aspect{effect.Key})},
 	iam.TableSessions:        {authorize: (*guard).session, anyAccount: true, aspects: []effect.Aspect{effect.Session}},
-	iam.TableBuckets:         {authorize: (*guard).bucket, anyAccount: true, aspects: []effect.Aspect{effect.Exists, effect.Trust, effect.Named, effect.CreateRequest, effect.Backend, effect.Frozen}},
+	iam.TableBuckets:         {authorize: (*guard).bucket, anyAccount: true, aspects: []effect.Aspect{effect.Exists, effect.Trust, effect.Named, effect.CreateRequest, effect.Backend, effect.Frozen, effect.ReadLogging}},
 	iam.TableAccounts:        {authorize: (*guard).account, anyAccount: true, aspects: []effect.Aspect{effect.Exists, effect.Enabled, effect.Alias, effect.Details, effect.Restrictions}},
 	iam.TableLimits:          {authorize: (*guard).limits, anyAccount: true, aspects: []effect.Aspect{effect.StoreRecord}},
 	iam.TableSettings:        {authorize: (*guard).settings, anyAccount: true, aspects: []effect.Aspect{effect.StoreRecord}},

@@ -74,6 +74,7 @@ var scopes = map[string]Scope{
 	"doorward:SetApprovers":         AccountScope,
 	"doorward:SetLimits":            AccountScope,
 	"doorward:SetProviderMFA":       AccountScope,
+	"doorward:SetReadLogging":       AccountScope,
 	"doorward:SetUserPOSIX":         AccountScope,
 	"doorward:UpdateServiceAccount": AccountScope,
 }
@@ -101,6 +102,7 @@ var bucketPermissions = map[string]string{
 	"doorward:SearchAccessLog": reportARN,
 	"doorward:SetApprovers":    "",
 	"doorward:SetLimits":       bucketARN,
+	"doorward:SetReadLogging":  bucketARN,
 }
 
 // ListDeniableARNs returns both ARNs of the bucket on which a permission acts, or nil if it acts on none. If bucket is empty, the

@@ -33,6 +33,7 @@ var readForOtherPurposes = map[string]string{
 	"AccessKey.Quarantined": "it only classifies or rejects a change of the key's status, which has its own effect",
 	"AccessKey.SecretIndex": "the state machine derives it from changes of the secret and the status, which have their own effects",
 	"Account.Name":          "the URL of the sign-in page has it",
+	"Bucket.LogsReadsSince": "a sidecar reports it to the access log, whose search has a gap for an older sidecar",
 	"Authority.Fingerprint": "a sidecar lists the authorities for its owner",
 	"Enrolment.Kind":        "likewise, the removed nodes",
 	"Session.Ancestry":      "a sidecar reports it to the access log, and uses it to end a running upload; it allows nothing",
