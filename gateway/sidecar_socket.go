@@ -157,6 +157,7 @@ func decisionOf(a *protocol.Answer) sidecar.Decision {
 	d.Placement = sidecar.Placement{IsNamed: a.Object.HasBackends, Backend: a.Object.Backend, Frozen: a.Object.Frozen}
 	d.IsPublic, d.IsReadable = a.Object.IsPublic, a.Object.IsReadable
 	d.StorageQuota = a.Object.StorageQuota
+	d.ReadLog, d.SourceReadLog, d.HasReadLogs = a.Object.ReadLog, a.Object.SourceReadLog, a.HasReadLogs
 	d.KeyExpires, d.Parent, d.Provenance = iam.Time(a.Object.KeyExpires), iam.ARN(a.Object.Parent), a.Object.Provenance
 	return d
 }

@@ -20,6 +20,8 @@ type bucket struct {
 	// open says that the S3 server keeps policies and did not give this one. Then nothing
 	// is allowed.
 	open bool
+	// logsReads is the store's setting for the access log. It decides nothing.
+	logsReads bool
 }
 
 // newBucket returns a bucket that is about to be made: the caller's account will own it, even if
@@ -73,9 +75,9 @@ func (i *inquiry) bucketOf(name string, owner iam.AccountID, document string, st
 		}
 	}
 	if document == "" && record.Policy != "" {
-		return bucket{name: name, owner: owner, policy: bucketPoliciesOf(i.view).findStored(record)}
+		return bucket{name: name, owner: owner, policy: bucketPoliciesOf(i.view).findStored(record), logsReads: record.LogsReadsSince != 0}
 	}
-	return bucket{name: name, owner: owner, policy: i.compiled(document)}
+	return bucket{name: name, owner: owner, policy: i.compiled(document), logsReads: record.LogsReadsSince != 0}
 }
 
 var noRecord iam.Bucket

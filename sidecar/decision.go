@@ -72,6 +72,10 @@ type Decision struct {
 	// StorageQuota is set only for a change that has SourceRewritten and ScreensACLs. It is the quota in bytes of the bucket's owner, or
 	// of the caller's account for a new bucket. Zero is none.
 	StorageQuota uint64
+	// ReadLog and SourceReadLog are those of the bucket and of the copy's source bucket. They are known only if HasReadLogs is set,
+	// which needs SourceRewritten and ScreensACLs, and a current sidecar.
+	ReadLog, SourceReadLog protocol.ReadLog
+	HasReadLogs            bool
 	// Limited says that the request, and its bodies, count against limits: see Request.TakesTurns.
 	Limited bool
 	unknown []string // the condition keys that the decision came to and that nobody here knows

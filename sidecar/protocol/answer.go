@@ -60,6 +60,8 @@ type Answer struct {
 	// IndexNotReached and RequestExpired are reasons of a denial: the check's MinIndex did not arrive in time, or a presigned URL
 	// has expired.
 	IndexNotReached, RequestExpired bool
+	// HasReadLogs reports that the sidecar supplies [Object.ReadLog], which an older sidecar omits even if it is on.
+	HasReadLogs bool
 }
 
 // Object is what a request is about, decoded, as it was authorised.
@@ -93,6 +95,15 @@ type Object struct {
 	// StorageQuota is set only for a change whose check has ScreensACLs. It is the quota in bytes of the bucket's owner, or of the
 	// caller's account for a new bucket.
 	StorageQuota uint64
+	// ReadLog and SourceReadLog are those of the bucket and of the copy's source bucket, only for a check that has ScreensACLs.
+	ReadLog, SourceReadLog ReadLog
+}
+
+// ReadLog is the store's setting for the logging of a bucket's reads.
+type ReadLog struct {
+	IsOn bool
+	// Quota is the storage quota in bytes of the bucket's owner, if IsOn is set. Zero is none.
+	Quota uint64
 }
 
 // The flags that follow an object's backend.
@@ -101,6 +112,9 @@ const (
 	isUnnamed  = 1 << 1 // the servers have no names, and the backend is present only because the flags follow it
 	isPublic   = 1 << 2
 	isReadable = 1 << 3
+
+	logsReads       = 1 << 4
+	logsSourceReads = 1 << 5
 )
 
 const (
@@ -112,6 +126,7 @@ const (
 	indexNotReached = 1 << 4
 	requestExpired  = 1 << 5
 	posixApproved   = 1 << 6
+	hasReadLogs     = 1 << 7
 )
 
 // Append appends a as one item of an answer; brief leaves out everything after
@@ -122,7 +137,8 @@ func (a *Answer) Append(b []byte, brief bool) ([]byte, error) {
 	item := w.begin()
 	w.u8(uint8(a.Decision))
 	w.u8(bit(a.HasPOSIX, hasPOSIX) | bit(a.Each, isEach) | bit(a.Object != nil, isObject) | bit(a.Limited, limited) |
-		bit(a.IndexNotReached, indexNotReached) | bit(a.RequestExpired, requestExpired) | bit(a.POSIXApproved, posixApproved))
+		bit(a.IndexNotReached, indexNotReached) | bit(a.RequestExpired, requestExpired) | bit(a.POSIXApproved, posixApproved) |
+		bit(a.HasReadLogs, hasReadLogs))
 	w.u16(a.Status)
 	w.u64(a.Index)
 	w.u32(a.Staleness)
@@ -140,7 +156,8 @@ func (a *Answer) Append(b []byte, brief bool) ([]byte, error) {
 			w.text(o.Bucket)
 			w.text(o.Key)
 			w.text(o.CopySource)
-			hasFlags := o.HasBackends || o.IsPublic || o.IsReadable || o.StorageQuota != 0
+			isLogged := o.ReadLog.IsOn || o.SourceReadLog.IsOn
+			hasFlags := o.HasBackends || o.IsPublic || o.IsReadable || o.StorageQuota != 0 || isLogged
 			cutoffs := o.Provenance != "" || o.Cutoff != 0 || o.SourceCutoff != 0 || hasFlags
 			later := o.KeyExpires != 0 || o.Parent != "" || cutoffs
 			if o.Account != "" || o.Witness != "" || later {
@@ -165,10 +182,15 @@ func (a *Answer) Append(b []byte, brief bool) ([]byte, error) {
 			}
 			if hasFlags {
 				w.text(o.Backend)
-				w.u8(bit(o.Frozen, isFrozen) | bit(!o.HasBackends, isUnnamed) | bit(o.IsPublic, isPublic) | bit(o.IsReadable, isReadable))
+				w.u8(bit(o.Frozen, isFrozen) | bit(!o.HasBackends, isUnnamed) | bit(o.IsPublic, isPublic) | bit(o.IsReadable, isReadable) |
+					bit(o.ReadLog.IsOn, logsReads) | bit(o.SourceReadLog.IsOn, logsSourceReads))
 			}
-			if o.StorageQuota != 0 {
+			if o.StorageQuota != 0 || isLogged {
 				w.u64(o.StorageQuota)
+			}
+			if isLogged {
+				w.u64(o.ReadLog.Quota)
+				w.u64(o.SourceReadLog.Quota)
 			}
 		}
 	}
@@ -181,6 +203,7 @@ func (a *Answer) read(r reader) error {
 	flags := r.u8()
 	a.HasPOSIX, a.Each, a.Limited = flags&hasPOSIX != 0, flags&isEach != 0, flags&limited != 0
 	a.IndexNotReached, a.RequestExpired, a.POSIXApproved = flags&indexNotReached != 0, flags&requestExpired != 0, flags&posixApproved != 0
+	a.HasReadLogs = flags&hasReadLogs != 0
 	a.Status, a.Index, a.Staleness = r.u16(), r.u64(), r.u32()
 	a.UID, a.GID = r.u32(), r.u32()
 	a.Code = r.text()
@@ -217,9 +240,13 @@ func (a *Answer) read(r reader) error {
 			flags := r.u8()
 			a.Object.HasBackends, a.Object.Frozen = flags&isUnnamed == 0, flags&isFrozen != 0
 			a.Object.IsPublic, a.Object.IsReadable = flags&isPublic != 0, flags&isReadable != 0
+			a.Object.ReadLog.IsOn, a.Object.SourceReadLog.IsOn = flags&logsReads != 0, flags&logsSourceReads != 0
 		}
 		if r.rest != "" {
 			a.Object.StorageQuota = r.u64()
+		}
+		if r.rest != "" && (a.Object.ReadLog.IsOn || a.Object.SourceReadLog.IsOn) {
+			a.Object.ReadLog.Quota, a.Object.SourceReadLog.Quota = r.u64(), r.u64()
 		}
 	}
 	return r.err("answer")
