@@ -92,6 +92,10 @@ type AccessEvent struct {
 	Deletion    string       `json:"deletion,omitempty"` // the effect of a successful deletion of an object; empty if it is unknown
 
 	SourceIdentity string `json:"source_identity,omitempty"` // aws:SourceIdentity of the caller
+
+	// Prefix and Delimiter select the keys of a listing. Prefix is nil for other requests, and for listings of earlier releases.
+	Prefix    *string `json:"prefix,omitempty"`
+	Delimiter string  `json:"delimiter,omitempty"`
 }
 
 // The ways in which a request is signed.
@@ -124,6 +128,10 @@ const (
 	GapUnattributed = "unattributed"     // events lack the fields that link them to a renamed user or to the issuer of their credential
 	GapNamesake     = "namesake"         // events of another user with the same name are omitted
 	GapUnnumbered   = "unnumbered"       // a follower does not get the events of an older gateway
+
+	GapReadLimit  = "read-limit" // the account exceeded its budget for reads
+	GapRestored   = "restored"   // the log's bucket was replaced by an older copy
+	GapUnprefixed = "unprefixed" // listings that an older gateway has logged without their prefix are omitted
 )
 
 // AccessLogGap is a period in which events are or may be missing.
@@ -159,6 +167,11 @@ type AccessLogQuery struct {
 	SignedOnly  bool         `json:"signed_only,omitempty"`
 
 	After string `json:"after,omitempty"` // if set, it replaces Since, Until and Marker
+
+	// ReadsSince is when the logging of reads was turned on for Bucket or, without one, last for any bucket of the account. Every
+	// gateway that serves at ReadsComplete has received that change. Both are empty if it is off.
+	ReadsSince    string `json:"reads_since,omitempty"`
+	ReadsComplete string `json:"reads_complete,omitempty"`
 }
 
 // AccessLogPage is one page of a search. A page with a marker can be short or empty.
@@ -171,6 +184,8 @@ type AccessLogPage struct {
 	// without a bucket, of all buckets. Only the first page has them.
 	Begins string `json:"begins,omitempty"`
 	Reads  bool   `json:"reads_logged,omitempty"`
+	// ReadsSince is when the logging of reads was turned on for the query's bucket, if it is on.
+	ReadsSince string `json:"reads_since,omitempty"`
 	// Notes are sentences about requests that the search cannot find in any period. Only the first page has them.
 	Notes []string `json:"notes"`
 	// Cursor continues a query that has After. HasMore is set if the next call need not wait for new events.

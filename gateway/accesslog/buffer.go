@@ -35,6 +35,8 @@ type partition struct {
 	account iam.AccountID
 	kind    string
 	day     int64 // since 1970, in UTC
+
+	isOptional bool // reads that only the bucket's own setting selects
 }
 
 // batch is the content of one object. Bytes in its chunks never change, so a search can read them without the lock.
@@ -55,6 +57,18 @@ type accountUse struct {
 	memory, denials int
 	denialBytes     int
 	budget          budget
+	readBudget      budget // of optional reads
+}
+
+// budgetOf returns the budget to which the events of a partition are charged, or nil.
+func (u *accountUse) budgetOf(p partition) *budget {
+	switch {
+	case p.isOptional:
+		return &u.readBudget
+	case isChange(p.kind):
+		return &u.budget
+	}
+	return nil
 }
 
 // lossKey identifies the dropped events that share a gap.
@@ -103,16 +117,19 @@ func (b *buffer) add(account iam.AccountID, kind string, at time.Time, line []by
 		use.denials++
 		use.denialBytes += len(line)
 	}
-	p := partitionOf(account, kind, at)
+	return b.addLocked(use, partitionOf(account, kind, at), at, line)
+}
+
+func (b *buffer) addLocked(use *accountUse, p partition, at time.Time, line []byte) (sealed bool) {
 	current := b.open[p]
 	size := current.nextChunk(len(line))
-	if size > 0 && b.memory+size+batchOverhead > b.ceiling(kind, use) {
-		b.dropLocked(lossKey{account, kind, v1.GapDropped}, at)
+	if size > 0 && b.memory+size+batchOverhead > b.ceiling(p, use) {
+		b.dropLocked(lossKey{p.account, p.kind, v1.GapDropped}, at)
 		b.dropped.Add(1)
 		return false
 	}
-	if isChange(kind) {
-		use.budget.uncompressed += len(line)
+	if own := use.budgetOf(p); own != nil {
+		own.uncompressed += len(line)
 	}
 	if current = b.appendLocked(current, p, size, at, line); current.length < b.limits.batch {
 		return false
@@ -123,14 +140,18 @@ func (b *buffer) add(account iam.AccountID, kind string, at time.Time, line []by
 }
 
 func partitionOf(account iam.AccountID, kind string, at time.Time) partition {
-	return partition{account, kind, at.Unix() / (24 * 60 * 60)}
+	return partition{account: account, kind: kind, day: at.Unix() / (24 * 60 * 60)}
 }
 
-// ceiling returns how full the buffer may get through an event. Reads and denials are dropped first, then the changes of large accounts,
-// so that neither a flood nor one tenant displaces the changes of the others.
-func (b *buffer) ceiling(kind string, use *accountUse) int {
+// ceiling returns how full the buffer may get through an event. Optional reads are dropped first, then other reads and denials, then
+// the changes of large accounts, so that neither a flood nor one tenant displaces the changes of the others.
+func (b *buffer) ceiling(p partition, use *accountUse) int {
 	switch total := b.limits.total; {
-	case kind == v1.EventRead || kind == v1.EventDenied:
+	case p.isOptional && use.memory > total/16:
+		return total / 4
+	case p.isOptional:
+		return total / 8 * 3
+	case p.kind == v1.EventRead || p.kind == v1.EventDenied:
 		return total / 2
 	case use.memory > total/16:
 		return total / 4 * 3
@@ -234,7 +255,7 @@ func (b *buffer) sealAll() (dropped, last int64) {
 	clear(b.open)
 	for account, use := range b.accounts {
 		use.denials, use.denialBytes = 0, 0
-		if use.memory == 0 && use.budget.quota == 0 {
+		if use.memory == 0 && use.budget.quota == 0 && use.readBudget.quota == 0 {
 			delete(b.accounts, account)
 		}
 	}
@@ -276,8 +297,8 @@ func (b *buffer) replace(of *batch, compressed []byte) {
 	defer b.mu.Unlock()
 	of.chunks, of.compressed = [][]byte{compressed}, true
 	b.chargeLocked(of, batchOverhead+cap(compressed)-of.memory)
-	if isChange(of.kind) && !of.isRestored {
-		b.useLocked(of.account).budget.charge(of.length, len(compressed), b.limits.slack())
+	if own := b.useLocked(of.account).budgetOf(of.partition); own != nil && !of.isRestored {
+		own.charge(of.length, len(compressed), b.limits.slack())
 	}
 }
 

@@ -28,6 +28,10 @@ func (s *search) describeCoverage(ctx context.Context, page *v1.AccessLogPage, l
 		}
 	}
 	page.Reads = s.log.logsReads(cmp.Or(s.query.Bucket, "*"))
+	s.describeReads(page)
+	if err := s.findRestores(ctx); err != nil {
+		return err
+	}
 	if slices.Contains(s.query.Types, v1.EventRead) {
 		if err := s.findUnloggedReads(ctx, running, page.Begins); err != nil {
 			return err
@@ -72,7 +76,8 @@ func (s *search) findBeginning(ctx context.Context, page *v1.AccessLogPage) erro
 // period is the time in which a process was serving. An empty to is no end.
 type period struct {
 	*status
-	to string
+	to         string
+	isComplete bool // the process has logged all reads that the search needs
 }
 
 // findUnloggedReads reports the periods in which a gateway did not log the reads of the query's bucket, or without one, of
@@ -87,27 +92,27 @@ func (s *search) findUnloggedReads(ctx context.Context, running map[string]*stat
 		if other == nil {
 			s.addGap(v1.AccessLogGap{Reason: v1.GapUnreadable, From: s.since, Type: v1.EventRead})
 		} else {
-			all = append(all, period{other, formatTime(other.StoredTo)})
+			all = append(all, period{status: other, to: formatTime(other.StoredTo)})
 		}
 	}
 	for other := range maps.Values(running) {
 		if other != nil && other.Started.IsZero() {
 			s.addGap(v1.AccessLogGap{Reason: v1.GapUnrecorded, From: begins, To: other.gap(time.Time{}).To, Type: v1.EventRead, Gateway: other.Gateway})
 		} else if other != nil {
-			all = append(all, period{other, other.gap(time.Time{}).To})
+			all = append(all, period{status: other, to: other.gap(time.Time{}).To})
 		}
 	}
 	logged := listLogged(all, s.query.Bucket)
-	isComplete := func(p period) bool {
-		return !slices.ContainsFunc(logged, func(bucket string) bool { return !hasBucket(p.Reads, bucket) })
-	}
 	slices.SortFunc(all, func(a, b period) int { return cmp.Or(cmp.Compare(a.Gateway, b.Gateway), a.Started.Compare(b.Started)) })
+	for i := range all {
+		s.limitToUnlogged(&all[i], logged)
+	}
 	for i := 0; i < len(all); i++ {
 		p := all[i]
-		if isComplete(p) {
+		if p.isComplete {
 			continue
 		}
-		for ; i+1 < len(all) && all[i+1].Gateway == p.Gateway && !isComplete(all[i+1]); i++ { // restarts do not split a gap
+		for ; i+1 < len(all) && all[i+1].Gateway == p.Gateway && !all[i+1].isComplete; i++ { // restarts do not split a gap
 			p.to = laterEnd(p.to, all[i+1].to)
 		}
 		if from := formatTime(p.Started); s.overlaps(from, p.to) {
@@ -115,6 +120,22 @@ func (s *search) findUnloggedReads(ctx context.Context, running map[string]*stat
 		}
 	}
 	return nil
+}
+
+// limitToUnlogged shortens a period to the time in which its process may have omitted reads: those of the buckets that the settings of
+// any gateway have listed, and those that the store's setting selects.
+func (s *search) limitToUnlogged(p *period, listed []string) {
+	lacksListed := slices.ContainsFunc(listed, func(bucket string) bool { return !hasBucket(p.Reads, bucket) })
+	switch {
+	case s.readsComplete == "", lacksListed && s.query.Bucket == "":
+		p.isComplete = !lacksListed
+	case hasBucket(p.Reads, cmp.Or(s.query.Bucket, "*")):
+		p.isComplete = true
+	case p.FollowsStore:
+		end := max(s.readsComplete, formatTime(p.OlderSidecarUntil))
+		p.to = min(cmp.Or(p.to, end), end)
+		p.isComplete = end <= formatTime(p.Started)
+	}
 }
 
 // listLogged returns the buckets whose reads were logged in any period, or only the given bucket if it is one of them.

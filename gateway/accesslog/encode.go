@@ -58,7 +58,7 @@ func appendEvent(b []byte, at time.Time, e *v1.AccessEvent) []byte {
 	b = strconv.AppendInt(append(b, `,"received":`...), e.Received, 10)
 	b = strconv.AppendInt(append(b, `,"sent":`...), e.Sent, 10)
 	b = strconv.AppendInt(append(b, `,"took_ns":`...), e.Took, 10)
-	b = appendOptional(b, `,"operation":"`, e.Operation)
+	b = appendOptional(b, operationField, e.Operation)
 	b = appendOptional(b, `,"owner":"`, string(e.Owner))
 	b = appendOptional(b, parentField, string(e.Parent))
 	b = appendOptional(b, `,"session":"`, e.Session)
@@ -84,6 +84,10 @@ func appendEvent(b []byte, at time.Time, e *v1.AccessEvent) []byte {
 	}
 	b = appendOptional(b, `,"deletion":"`, e.Deletion)
 	b = appendOptional(b, `,"source_identity":"`, e.SourceIdentity)
+	if e.Prefix != nil {
+		b = appendText(b, prefixField, *e.Prefix)
+	}
+	b = appendOptional(b, `,"delimiter":"`, e.Delimiter)
 	return append(b, "}\n"...)
 }
 
@@ -94,6 +98,8 @@ const (
 	bucketField    = `,"bucket":"`
 	keyField       = `,"key":"`
 	parentField    = `,"parent":"`
+	operationField = `,"operation":"`
+	prefixField    = `,"prefix":"`
 
 	principalIDField = `,"principal_id":"`
 	originField      = `,"origin":"`

@@ -70,7 +70,8 @@ func (l *Log) expireAt(ctx context.Context, now time.Time) error {
 	if err := l.expireFolder(ctx, accountPrefix, date); err != nil {
 		return ignoreNotFound(err) // the bucket does not exist yet
 	}
-	return errors.Join(l.expireStatuses(ctx, statusPrefix, cutoff), l.expireStatuses(ctx, stoppedPrefix, cutoff), l.recordExpiration(ctx))
+	return errors.Join(l.expireStatuses(ctx, statusPrefix, cutoff), l.expireStatuses(ctx, stoppedPrefix, cutoff),
+		l.expireStatuses(ctx, restoredPrefix, cutoff), l.recordExpiration(ctx))
 }
 
 func (l *Log) expireStatuses(ctx context.Context, prefix string, cutoff time.Time) error {

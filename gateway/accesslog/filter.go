@@ -12,6 +12,9 @@ import (
 type filter struct {
 	parts [][]byte // a line must contain all of them
 
+	prefix    string
+	keyPrefix []byte // a line must contain it, unless it is a listing of such keys
+
 	user, userID, userPrefix, userCreated []byte
 	principal                             []byte
 	sessionPrefix                         []byte // of the sessions of a role
@@ -30,7 +33,7 @@ func newFilter(q *v1.AccessLogQuery) *filter {
 		f.parts = append(f.parts, appendText(nil, keyField, q.Key))
 	}
 	if q.Prefix != "" {
-		f.parts = append(f.parts, appendEscaped([]byte(keyField), q.Prefix))
+		f.prefix, f.keyPrefix = q.Prefix, appendEscaped([]byte(keyField), q.Prefix)
 	}
 	if q.AccessKey != "" && q.SignedOnly {
 		f.parts = append(f.parts, appendText(nil, accessKeyField, string(q.AccessKey)))
@@ -53,6 +56,20 @@ func (f *filter) matches(line []byte) (ok bool, doubt string) {
 			return false, ""
 		}
 	}
+	if f.prefix == "" || bytes.Contains(line, f.keyPrefix) {
+		return f.matchesCaller(line)
+	}
+	isListed, isUnknown := matchListing(line, f.prefix)
+	if !isListed && !isUnknown {
+		return false, ""
+	}
+	if ok, doubt = f.matchesCaller(line); ok && isUnknown {
+		return false, v1.GapUnprefixed
+	}
+	return ok, doubt
+}
+
+func (f *filter) matchesCaller(line []byte) (ok bool, doubt string) {
 	if n := len(f.sessionPrefix); n > 0 {
 		if principal := findValue(line, principalField); len(principal) < n || !bytes.EqualFold(principal[:n], f.sessionPrefix) {
 			return false, ""

@@ -71,6 +71,8 @@ func (l *Log) runJournal(stopping <-chan struct{}) error {
 	if err := j.restore(); err != nil {
 		return err
 	}
+	receipts := receiptFile{path: j.dir + ".json", log: l}
+	receipts.load()
 	l.wakeWriter()
 	for isLast, hasFailed := false, false; !isLast; {
 		select {
@@ -78,7 +80,7 @@ func (l *Log) runJournal(stopping <-chan struct{}) error {
 			isLast = true
 		case <-time.After(journalInterval):
 		}
-		err := j.save()
+		err := errors.Join(j.save(), receipts.save())
 		if err != nil && !hasFailed {
 			l.logger.Warn("cannot save the access log's buffer", "reason", err)
 		}

@@ -13,6 +13,7 @@ import (
 //	account=OWNER/type=TYPE/date=DATE/NEWEST-OLDEST-ID-GATEWAY.json.gz   events, or gaps; never rewritten
 //	status/INSTANCE.json                                                 a process that runs or has crashed
 //	stopped/INSTANCE.json                                                a process that has stopped cleanly
+//	restored/TIME-GATEWAY.json                                           a period whose events a restore of the bucket has erased
 //	expired/DATE                                                         the days before DATE were deleted
 //	retention/GATEWAY.json                                               the retention that was last set at a gateway
 //	began.json                                                           when the log was enabled
@@ -20,6 +21,7 @@ const (
 	accountPrefix   = "account="
 	statusPrefix    = "status/"
 	stoppedPrefix   = "stopped/"
+	restoredPrefix  = "restored/"
 	expiredPrefix   = "expired/"
 	retentionPrefix = "retention/"
 	beganKey        = "began.json"

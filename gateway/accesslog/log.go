@@ -78,6 +78,11 @@ type Log struct {
 
 	storedBelow atomic.Int64 // all batches with lower numbers are stored
 
+	olderSidecarUntil atomic.Int64 // [status.OlderSidecarUntil] in seconds since 1970
+
+	// lastStatus is the status that this process has last stored. predecessor is that of the previous process, until it is checked.
+	lastStatus, predecessor atomic.Pointer[receipt]
+
 	writing    chan struct{} // a lock for the fields below, and for all writes but expiration
 	wasOn      bool
 	storedTo   time.Time // all events of requests that ended before are stored
@@ -148,7 +153,7 @@ func (l *Log) Run(ctx context.Context) {
 		if due {
 			due = l.Flush(ctx) != nil
 		} else {
-			_ = l.write(ctx, l.storeSealed) // write reports the error
+			_ = l.write(ctx, l.storeEarly) // write reports the error
 		}
 		select {
 		case <-flush.C:
@@ -173,6 +178,17 @@ func (l *Log) Flush(ctx context.Context) error {
 		}
 		return l.putStatus(ctx, statusPrefix)
 	})
+}
+
+// storeEarly stores the full batches between two flushes. A new status follows them, so that their loss in a restore is noticed.
+func (l *Log) storeEarly(ctx context.Context) error {
+	if len(l.buffer.pending()) == 0 && l.predecessor.Load() == nil {
+		return nil
+	}
+	if err := l.storeSealed(ctx); err != nil {
+		return err
+	}
+	return l.putStatus(ctx, statusPrefix)
 }
 
 // stop moves the status object once nothing is buffered.

@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar"
+	"github.com/doorward/doorward/sidecar/protocol"
 )
 
 // Request is a finished request of an S3 client.
@@ -63,6 +64,9 @@ var lineBuffers = sync.Pool{New: func() any { return new([]byte) }}
 // Record adds the events of a request to the access log and the request log.
 func (l *Log) Record(r *Request) {
 	defer l.buffer.endReservation(r.Reservation)
+	if !r.Decision.HasReadLogs && r.Decision.Allowed() { // Until the floor is 21: the sidecar can be older.
+		l.recordOlderSidecar(r.Began)
+	}
 	if !l.isInterested(r) {
 		return
 	}
@@ -72,13 +76,13 @@ func (l *Log) Record(r *Request) {
 	e := r.describe()
 	if len(r.Objects) > 0 {
 		for _, e := range r.describeDeletions(e) {
-			*lines = l.recordEvent(*lines, r.Began, &e)
+			*lines = l.recordEvent(*lines, r.Began, &e, r.Decision.ReadLog)
 		}
 	} else {
-		*lines = l.recordEvent(*lines, r.Began, &e)
+		*lines = l.recordEvent(*lines, r.Began, &e, r.Decision.ReadLog)
 	}
 	if r.Decision.CopySource != "" && r.describeSource(&e) {
-		*lines = l.recordEvent(*lines, r.Began, &e)
+		*lines = l.recordEvent(*lines, r.Began, &e, r.Decision.SourceReadLog)
 	}
 	if len(*lines) > 0 {
 		l.requestLogMu.Lock()
@@ -92,17 +96,15 @@ func (l *Log) isInterested(r *Request) bool {
 	if l.config.RequestLog != nil {
 		return true
 	}
-	return !l.off.Load() && (!isRead(r.In.Method) || r.isDenied() || l.logsReads(r.Decision.Bucket))
+	return !l.off.Load() && (!isRead(r.In.Method) || r.isDenied() || r.Decision.ReadLog.IsOn || l.logsReads(r.Decision.Bucket))
 }
 
 // recordEvent buffers an event for the bucket, and appends it to the lines for the request log.
-func (l *Log) recordEvent(lines []byte, at time.Time, e *v1.AccessEvent) []byte {
+func (l *Log) recordEvent(lines []byte, at time.Time, e *v1.AccessEvent, setting protocol.ReadLog) []byte {
 	start := len(lines)
 	lines = appendEvent(lines, at, e)
-	if !l.off.Load() && e.Owner != "" && e.Method != http.MethodOptions && (e.Type != v1.EventRead || l.logsReads(e.Bucket)) {
-		if l.buffer.add(e.Owner, e.Type, at, lines[start:]) {
-			l.wakeWriter()
-		}
+	if !l.off.Load() && e.Owner != "" && e.Method != http.MethodOptions {
+		l.bufferEvent(e, at, lines[start:], setting)
 	}
 	if l.config.RequestLog == nil {
 		return lines[:start]
@@ -137,6 +139,9 @@ func (r *Request) describe() v1.AccessEvent {
 	e.Operation = operation.Name()
 	e.Owner = findOwner(d, operation)
 	r.describeCredential(&e)
+	if operation.Has(s3.ListsKeys) {
+		describeListing(&e, r.In.URL.RawQuery)
+	}
 	switch {
 	case r.isDenied():
 		e.Type = v1.EventDenied

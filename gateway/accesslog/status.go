@@ -25,6 +25,10 @@ type status struct {
 	RecordsRetention bool `json:"records_retention,omitempty"`
 	// StoredBelow is the number below which all batches of the process are stored. It is zero for older releases, which number none.
 	StoredBelow int64 `json:"stored_below,omitempty"`
+	// FollowsStore is false for older releases, which ignore the setting of a bucket for its reads. So does an older sidecar, which last
+	// allowed a request of the process before OlderSidecarUntil.
+	FollowsStore      bool      `json:"follows_store,omitempty"`
+	OlderSidecarUntil time.Time `json:"older_sidecar_until,omitzero"`
 }
 
 // began is the content of [beganKey].
@@ -41,15 +45,29 @@ func statusKey(instance string) string { return statusPrefix + instance + ".json
 
 // describeSelf returns the status of this process, as far as it does not change.
 func (l *Log) describeSelf() status {
-	return status{Gateway: l.config.Gateway, Address: l.config.Address, Started: l.onSince.Load().UTC(), Reads: l.config.Reads, RecordsRetention: true}
+	s := status{
+		Gateway: l.config.Gateway, Address: l.config.Address, Started: l.onSince.Load().UTC(), Reads: l.config.Reads,
+		RecordsRetention: true, FollowsStore: true,
+	}
+	if until := l.olderSidecarUntil.Load(); until > 0 {
+		s.OlderSidecarUntil = time.Unix(until, 0).UTC()
+	}
+	return s
 }
 
-// putStatus writes the status of this process into a folder.
+// putStatus writes the status of this process into a folder. It first records a gap if the previous status shows a restore.
 func (l *Log) putStatus(ctx context.Context, prefix string) error {
+	if err := l.recordRestores(ctx); err != nil {
+		return err
+	}
 	s := l.describeSelf()
 	s.StoredTo, s.Due = l.storedTo.UTC(), l.config.Now().Add(l.config.Flush+flushGrace).UTC()
 	s.StoredBelow = l.storedBelow.Load()
-	return l.putJSON(ctx, prefix+l.instance+".json", s)
+	if err := l.putJSON(ctx, prefix+l.instance+".json", s); err != nil {
+		return err
+	}
+	l.lastStatus.Store(&receipt{Bucket: l.config.Bucket, Instance: l.instance, Status: s})
+	return nil
 }
 
 func (l *Log) putJSON(ctx context.Context, key string, value any) error {
@@ -81,6 +99,11 @@ func (l *Log) register(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return l.markReplaced(ctx)
+}
+
+// markReplaced ends the gaps of the predecessors whose status objects remain.
+func (l *Log) markReplaced(ctx context.Context) error {
 	others, err := l.readStatuses(ctx, statusPrefix)
 	for key, s := range others {
 		if err == nil && s != nil && s.Gateway == l.config.Gateway && s.Address == l.config.Address && s.Replaced.IsZero() && s.StoredTo.Before(l.started) {
@@ -103,19 +126,25 @@ func (l *Log) readStatuses(ctx context.Context, prefix string) (map[string]*stat
 		if key == statusKey(l.instance) {
 			return nil
 		}
-		text, err := l.objects.Get(ctx, key)
+		s, err := l.readStatus(ctx, key)
 		if err != nil {
 			return ignoreNotFound(err) // the process has stopped cleanly
-		}
-		s := new(status)
-		if json.Unmarshal(text, s) != nil {
-			s = nil
 		}
 		mu.Lock()
 		defer mu.Unlock()
 		all[key] = s
 		return nil
 	})
+}
+
+// readStatus returns a status object, or nil if it is corrupt.
+func (l *Log) readStatus(ctx context.Context, key string) (*status, error) {
+	text, err := l.objects.Get(ctx, key)
+	s := new(status)
+	if err != nil || json.Unmarshal(text, s) != nil {
+		return nil, err
+	}
+	return s, nil
 }
 
 func ignoreNotFound(err error) error {
