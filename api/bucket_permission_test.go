@@ -19,6 +19,7 @@ func (w *world) callOnBucket(c credentials, bucket string) (allowed string) {
 		{"AssignBucket", "PUT", "/v1/buckets/" + bucket, `{"account":"000000000000"}`},
 		{"GetBucket", "GET", "/v1/buckets/" + bucket},
 		{"SetLimits", "PUT", "/v1/buckets/" + bucket + "/limits", `{"objects":7}`},
+		{"SetReadLogging", "PUT", "/v1/buckets/" + bucket + "/read-logging", `{"enabled":false}`},
 		{"ListUsage", "GET", "/v1/usage?bucket=" + bucket},
 		{"SearchAccessLog", "GET", "/v1/access-log?bucket=" + bucket},
 		{"GetApprovers", "GET", "/v1/approvers?bucket=s3://" + bucket},
@@ -40,11 +41,11 @@ func denyOutside(actions, resource string) string {
 func TestOnlyADenyMatchesBothARNsOfABucket(t *testing.T) {
 	t.Parallel()
 	w := newWorldAs(t, call.Config{Usage: func(context.Context, iam.UsageOf) ([]iam.Usage, []string, error) { return nil, nil, nil }})
-	const all = "AssignBucket GetBucket SetLimits ListUsage SearchAccessLog GetApprovers SetApprovers"
+	const all = "AssignBucket GetBucket SetLimits SetReadLogging ListUsage SearchAccessLog GetApprovers SetApprovers"
 	w.callOnBucket(w.root, "payroll")
 	w.callOnBucket(w.root, "photos")
 	for i, arn := range bucketARNs {
-		byAllow := []string{"AssignBucket GetBucket SetLimits", "ListUsage SearchAccessLog"}[i]
+		byAllow := []string{"AssignBucket GetBucket SetLimits SetReadLogging", "ListUsage SearchAccessLog"}[i]
 		bounded := w.user(fmt.Sprint("bounded", i), allow("*", "*"))
 		boundary := w.must(w.root, "CreatePolicy", "PolicyName", fmt.Sprint("limit", i), "PolicyDocument", allow("*", arn+"photos")).text("Arn")
 		w.must(w.root, "PutUserPermissionsBoundary", "UserName", fmt.Sprint("bounded", i), "PermissionsBoundary", boundary)

@@ -60,6 +60,8 @@ var notPlayed = map[string]string{
 
 	"DELETE /v1/users/{name}/scim-matches/{provisioned}": "it needs a match by name; test/revocationtest tests who can call it, and undoes it",
 
+	"PUT /v1/buckets/{name}/read-logging": "it needs the access log, and grants nothing; bucket_readlog_test.go tests who can call, undo and restore it",
+
 	"POST /v1/identity-providers/ldap/check":  "it only copies what the directory reports; test/revocationtest tests it with accidents",
 	"POST /v1/identity-providers/ldap/relink": "it needs a reloaded directory; test/revocationtest tests who can call it, and undoes it",
 

@@ -47,6 +47,7 @@ var v1Matrix = matrixOf(map[string][3]string{
 	"GET /v1/buckets/{name}":                   {"/v1/buckets/photos", "", "arn:aws:s3:::photos"},
 	"PUT /v1/buckets/{name}":                   {"/v1/buckets/photos", `{"account":"000000000000"}`, "arn:aws:s3:::photos"},
 	"PUT /v1/buckets/{name}/limits":            {"/v1/buckets/photos/limits", `{"requests_per_second":5}`, "arn:aws:s3:::photos"},
+	"PUT /v1/buckets/{name}/read-logging":      {"/v1/buckets/photos/read-logging", `{"enabled":false}`, "arn:aws:s3:::photos"},
 	"PUT /v1/users/{name}/limits":              {"/v1/users/target/limits", `{"requests_per_second":5}`, targetUser},
 	"DELETE /v1/shared-buckets":                {"/v1/shared-buckets", "", "*"},
 	"GET /v1/backends":                         {"/v1/backends", "", "*"},

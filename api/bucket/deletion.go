@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/doorward/doorward/api/call"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/iam"
 )
@@ -69,6 +70,11 @@ func isUnchangedSinceDecision(c *call.Call, b Bucket) bool {
 func checkDeletion(c *call.Call, b Bucket) error {
 	if err := checkWitness(c, b); err != nil {
 		return err
+	}
+	if b.LogsReadsSince != 0 && !isWitnessed(c) { // the bucket stays, and its reads would no longer be logged
+		if err := c.Need(v1.SetReadLogging.Permission, call.Target{ARN: iam.ARN("arn:aws:s3:::" + b.Name)}); err != nil {
+			return err
+		}
 	}
 	_, err := attestedBackend(c, b)
 	return err

@@ -30,21 +30,28 @@ func (c *Request) FindSidecars(backend string) (found []nodeapi.Sidecar) {
 const firstReportTimeout = 6 * time.Second
 
 // FiltersBucketLists reports whether all S3 requests pass a gateway, which lists only the buckets that the caller can access. An S3
-// server that asks a sidecar without a gateway lists all buckets. It waits for the first report of a sidecar that has just connected.
+// server that asks a sidecar without a gateway lists all buckets.
 func (c *Request) FiltersBucketLists() bool {
-	isPlain := func(s nodeapi.Sidecar) bool { return len(s.Status.Gateways) == 0 }
+	all, isComplete := c.AwaitSidecarReports()
+	return isComplete && len(all) > 0 && !slices.ContainsFunc(all, isPlain)
+}
+
+func isPlain(s nodeapi.Sidecar) bool { return len(s.Status.Gateways) == 0 }
+
+// AwaitSidecarReports returns the sidecars of all nodes. It waits briefly for the first report of a sidecar that has just connected.
+func (c *Request) AwaitSidecarReports() (_ []nodeapi.Sidecar, isComplete bool) {
 	isUnreported := func(s nodeapi.Sidecar) bool { return isPlain(s) && s.Address != "" && s.Status.CertificateExpires == 0 }
 	ctx, cancel := context.WithTimeout(c.Context, firstReportTimeout)
 	defer cancel()
 	for {
 		all := slices.DeleteFunc(c.listSidecars(), func(s nodeapi.Sidecar) bool { return isUnreported(s) && !s.Connected })
 		if !slices.ContainsFunc(all, isUnreported) {
-			return len(all) > 0 && !slices.ContainsFunc(all, isPlain)
+			return all, true
 		}
 		select {
 		case <-time.After(200 * time.Millisecond):
 		case <-ctx.Done():
-			return false
+			return all, false
 		}
 	}
 }

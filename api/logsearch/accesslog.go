@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
@@ -52,7 +53,28 @@ func AuthorizeLogSearch(c *call.Call) (*v1.AccessLogPage, error) {
 	if c.Form[v1.AfterCursor.Name] != "" {
 		return authorizeFollowing(c, q)
 	}
+	if q.Marker == "" {
+		describeReadLogging(c, &q)
+	}
 	return &v1.AccessLogPage{Query: q, Notes: listLogNotes(c, &q)}, nil
+}
+
+// describeReadLogging sets since when the store makes gateways log the reads that a query selects.
+func describeReadLogging(c *call.Call, q *v1.AccessLogQuery) {
+	var since iam.Time
+	if q.Bucket == "" {
+		for b := range c.View.BucketsWithin(q.Account, "") {
+			since = max(since, bucket.FindReadLogStart(c.View, b))
+		}
+	} else if b, exists := c.View.Bucket(q.Bucket); exists && b.Account == q.Account {
+		since = bucket.FindReadLogStart(c.View, b)
+	}
+	if since == 0 {
+		return
+	}
+	staleness := time.Duration(iam.Or(c.View.Settings().MaxStaleness, iam.DefaultMaxStaleness)) * time.Second
+	q.ReadsSince = since.Go().UTC().Format(time.RFC3339Nano)
+	q.ReadsComplete = since.Go().Add(staleness).UTC().Format(time.RFC3339Nano)
 }
 
 // authorizeFollowing adds the cursor to a query. The polls of a follower are audited as one call.
@@ -67,6 +89,9 @@ func authorizeFollowing(c *call.Call, q v1.AccessLogQuery) (*v1.AccessLogPage, e
 	page := &v1.AccessLogPage{Query: q, Notes: []string{}}
 	if q.After == v1.FollowFromNow {
 		page.Notes = listLogNotes(c, &q)
+	}
+	if q.Bucket != "" {
+		describeReadLogging(c, &page.Query)
 	}
 	return page, nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/health/sitewide"
 )
 
@@ -20,7 +21,8 @@ func (s *Server) ReportSiteWide() string { return discloseSiteWide(Settings, s).
 func (g *Gateway) ReportSiteWide() string {
 	values := discloseSiteWide(GatewaySettings, g)
 	values.Set(sitewide.Group, g.BackendName)
-	if len(g.Nodes) == 0 { // its sidecar has the host names
+	values.Set(iam.ReadLogSupport, "") // Until the floor is 21: older gateways lack it.
+	if len(g.Nodes) == 0 {             // its sidecar has the host names
 		values.Del("domain")
 	}
 	return values.Encode()
