@@ -31,6 +31,7 @@ func TestEffectsAreWordedInTheUsersTerms(t *testing.T) {
 		"set the secret key of user bob":          {"of": "user/bob", "change": "added", "what": "access key", "name": "bob"},
 		"renamed user bob to rob":                 {"of": "user/rob", "change": "changed", "what": "name", "before": "arn:aws:iam::1:user/bob", "after": "arn:aws:iam::1:user/rob"},
 		"froze bucket photos":                     {"of": "bucket/photos", "change": "changed", "what": "frozen", "before": "false", "after": "true"},
+		"turned on read logging for bucket docs":  {"of": "bucket/docs", "change": "changed", "what": "read logging", "before": "off", "after": "on"},
 		"changed the limits of bucket photos":     {"of": "bucket/photos", "change": "changed", "what": "limits", "before": "storage 5, objects 3", "after": "storage 5"},
 		"changed the setting “Maximum staleness”": {"of": "settings", "change": "changed", "what": "max_staleness"},
 		"changed the newer field of user bob":     {"of": "user/bob", "change": "changed", "what": "newer_field"},

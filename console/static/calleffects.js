@@ -148,6 +148,7 @@ const routeEffects = {
   "POST /v1/access-keys/{key}/quarantine": (p) => [{ what: "access key", name: p.AccessKeyId, after: "Quarantined" }],
   "PUT /v1/buckets/{name}": changesParts({ account: "account" }),
   "PUT /v1/buckets/{name}/placement": changesParts({ backend: "S3 server", frozen: "frozen" }),
+  "PUT /v1/buckets/{name}/read-logging": (p) => [{ what: "read logging", after: p.enabled === "true" ? "on" : "off" }],
   "PUT /v1/approvers": (p) => [{ of: `bucket/${p.bucket || "a bucket"}`, what: "approvers", name: p.prefix }],
   "POST /v1/accounts": (p) => [{ of: `account/${p.name || p.id || ""}`, change: "added" }],
   "PATCH /v1/accounts/{account}": (p) => [

@@ -197,6 +197,7 @@ const wordings = {
   account: ({ after = "" }, subject) =>
     `assigned ${subject} to ${after === "another account" ? after : "account " + after}`,
   "S3 server": ({ after }, subject) => `switched ${subject} to S3 server ${after}`,
+  "read logging": ({ after }, subject) => `turned ${after === "on" ? "on" : "off"} read logging for ${subject}`,
   frozen: ({ after }, subject) => `${after === "true" ? "froze" : "unfroze"} ${subject}`,
   pending: ({ after }, subject) => `${after === "true" ? "withdrew the approval of" : "approved"} ${subject}`,
   "public access block": attribute("public access block"),

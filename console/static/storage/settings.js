@@ -5,6 +5,7 @@ import { element, note, problem } from "../view.js";
 import { corsSetting } from "./cors.js";
 import { lifecycleSetting } from "./lifecycle.js";
 import { publicAccessSetting } from "./publicaccess.js";
+import { readLogSetting } from "./readlog.js";
 import { versioningSetting } from "./versioning.js";
 
 /** @type {[string, (bucket: string) => HTMLElement][]} Each section with the permission to read it. */
@@ -13,6 +14,7 @@ const settings = [
   ["s3:GetLifecycleConfiguration", lifecycleSetting],
   ["s3:GetBucketPolicy", publicAccessSetting],
   ["s3:GetBucketCORS", corsSetting],
+  ["doorward:GetBucket", readLogSetting],
 ];
 
 /**
