@@ -22,6 +22,8 @@ func checkText(t *testing.T, text string) {
 				field.SetString(text)
 			case reflect.Bool:
 				field.SetBool(true)
+			case reflect.Pointer:
+				field.Set(reflect.ValueOf(&text))
 			default:
 				field.SetInt(200)
 			}
@@ -31,7 +33,7 @@ func checkText(t *testing.T, text string) {
 	}
 	e, decoded := fill(text), v1.AccessEvent{}
 	line := appendEvent(nil, at, &e)
-	if err := json.Unmarshal(line, &decoded); err != nil || decoded != fill(string([]rune(text))) || strings.Count(string(line), "\n") != 1 {
+	if err := json.Unmarshal(line, &decoded); err != nil || !reflect.DeepEqual(decoded, fill(string([]rune(text)))) || strings.Count(string(line), "\n") != 1 {
 		t.Fatalf("%q is encoded as %s: %v", text, line, err)
 	}
 	if got := findValue(line, keyField); string(got) != string(appendEscaped(nil, text)) || string(findTime(line)) != e.Time {

@@ -86,11 +86,14 @@ func (l *Log) RecordRestore(ctx context.Context, at time.Time) error {
 	})
 }
 
-// putRestore names a record by the time of its evidence, so that a retry adds no second one. The copy can have the status of a
-// process that has stopped since.
+// restoreKey names a record by the time of its evidence, so that a retry adds no second one.
+func (l *Log) restoreKey(evidence time.Time) string {
+	return fmt.Sprintf("%s%d-%s.json", restoredPrefix, evidence.UnixNano(), strings.Map(toKeyRune, l.config.Gateway))
+}
+
+// putRestore stores a record. It also ends the gaps of the processes that were running in the copy, and have stopped since.
 func (l *Log) putRestore(ctx context.Context, evidence time.Time, record *status) error {
-	key := fmt.Sprintf("%s%d-%s.json", restoredPrefix, evidence.UnixNano(), strings.Map(toKeyRune, l.config.Gateway))
-	if err := l.putJSON(ctx, key, record); err != nil {
+	if err := l.putJSON(ctx, l.restoreKey(evidence), record); err != nil {
 		return err
 	}
 	l.logger.Warn("the access log was restored from an older copy", "bucket", l.config.Bucket, "missing_since", record.StoredTo)
@@ -162,23 +165,27 @@ func (l *Log) readAllStatuses(ctx context.Context) ([]*status, error) {
 
 // findRestores reports the gaps of the recorded restores, and of one that this process has yet to record.
 func (s *search) findRestores(ctx context.Context) error {
-	var unrecorded []*status
+	detected := map[string]*status{}
 	for _, r := range []*receipt{s.log.predecessor.Load(), s.log.lastStatus.Load()} {
 		record, err := s.log.detectRestore(ctx, r)
 		if err != nil {
 			return err
 		}
 		if record != nil {
-			unrecorded = append(unrecorded, record)
+			detected[s.log.restoreKey(r.Status.Due)] = record
 		}
 	}
-	recorded, err := s.log.readStatuses(ctx, restoredPrefix)
-	for _, record := range slices.AppendSeq(unrecorded, maps.Values(recorded)) {
+	records, err := s.log.readStatuses(ctx, restoredPrefix)
+	if err != nil {
+		return err
+	}
+	maps.Copy(records, detected)
+	for _, record := range records {
 		if record == nil {
 			s.addGap(v1.AccessLogGap{Reason: v1.GapUnreadable, From: s.since})
 		} else if to := formatTime(record.Replaced); s.overlaps(formatTime(record.StoredTo.Add(-longestRequest)), to) {
 			s.gaps = append(s.gaps, v1.AccessLogGap{Reason: v1.GapRestored, From: formatTime(record.StoredTo), To: to, Gateway: record.Gateway})
 		}
 	}
-	return err
+	return nil
 }
