@@ -37,7 +37,7 @@ func (w *world) wantReadLog(situation string, want iam.Time) {
 func newReadLogWorld(t *testing.T) (*world, iam.Time) {
 	w := newWorld(t)
 	w.enableAccessLog()
-	w.want(w.s3(w.root, "PUT", "/s3/photos", ""), 200, "")
+	w.want(w.s3(w.root, "PUT", "/photos", ""), 200, "")
 	w.want(w.logReads(w.root, "photos", true), 200, "")
 	since := iam.At(w.now())
 	w.pass(time.Minute)
@@ -48,7 +48,7 @@ func TestReadLoggingNeedsTheLogAndTheBucket(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	tenant := w.withAccount("physics")
-	w.want(w.s3(w.root, "PUT", "/s3/photos", ""), 200, "")
+	w.want(w.s3(w.root, "PUT", "/photos", ""), 200, "")
 	w.wantText(w.logReads(w.root, "photos", true), "The access log is off")
 	w.enableAccessLog()
 	w.wantText(w.logReads(w.root, "fotos", true), "doorward bucket assign fotos")
@@ -68,7 +68,7 @@ func TestUndoAndRestoreNeedThePermissionAndClaimNoEarlierReads(t *testing.T) {
 	w.tells(w.root, "about=bucket/photos", `"what":"read logging","before":"off","after":"on"`)
 	denied := w.user("denied", allow("*", "*"), deny("doorward:SetReadLogging", "arn:aws:s3:::photos"))
 	w.want(w.undo(denied, turnedOn), 403, "AccessDenied")
-	w.want(w.direct(denied, "DELETE", "/s3/photos", "", ""), 403, "AccessDenied")
+	w.want(w.direct(denied, "DELETE", "/photos", "", ""), 403, "AccessDenied")
 	w.want(w.logReads(w.root, "photos", true), 200, "")
 	w.wantReadLog("after denied calls and a repetition", since)
 
@@ -79,7 +79,7 @@ func TestUndoAndRestoreNeedThePermissionAndClaimNoEarlierReads(t *testing.T) {
 	w.mustUndo(w.root, turnedOff)
 	w.wantReadLog("after the second undo", iam.At(w.now()))
 
-	w.want(w.s3(denied, "DELETE", "/s3/photos", ""), 204, "")
+	w.want(w.s3(denied, "DELETE", "/photos", ""), 204, "")
 	w.wantReadLog("after the bucket's deletion", 0)
 	w.forget()
 	w.pass(time.Minute)
@@ -102,10 +102,10 @@ func TestOtherChangesOfABucketKeepItsReadLogging(t *testing.T) {
 		name string
 		call func() answer
 	}{
-		{"a repeated creation", func() answer { return w.s3(denied, "PUT", "/s3/photos", "") }},
-		{"its rollback", func() answer { return w.direct(denied, "PUT", "/s3/photos", "refused", "") }},
+		{"a repeated creation", func() answer { return w.s3(denied, "PUT", "/photos", "") }},
+		{"its rollback", func() answer { return w.direct(denied, "PUT", "/photos", "refused", "") }},
 		{"a policy", func() answer {
-			return w.s3(denied, "PUT", "/s3/photos?policy", bucketPolicy("Deny", `"*"`, "s3:PutObject"))
+			return w.s3(denied, "PUT", "/photos?policy", bucketPolicy("Deny", `"*"`, "s3:PutObject"))
 		}},
 		{"a restore of an earlier backup", func() answer { return w.restore(denied, backup) }},
 		{"another owner", func() answer { return w.json(denied, "PUT", "/v1/buckets/photos", `{"account":"physics"}`) }},
@@ -192,4 +192,19 @@ func TestTurningReadLoggingOnNamesTheHostsThatDoNotLog(t *testing.T) {
 	if !strings.Contains(warnings, "write no access log") || strings.Contains(warnings, "minio") || strings.Contains(warnings, ":9000") {
 		t.Errorf("the tenant's warnings: %s", warnings)
 	}
+}
+
+func TestABucketWithoutARecordCanLogItsReads(t *testing.T) {
+	t.Parallel()
+	w := newWorldAs(t, call.Config{Stored: func(name string) (iam.Stored, bool) {
+		return iam.Stored{Bucket: name, Account: account}, name == "photos"
+	}})
+	w.enableAccessLog()
+	w.want(w.logReads(w.withAccount("physics"), "photos", true), 404, "NoSuchEntity")
+	w.want(w.logReads(w.user("clerk", allow("doorward:SetReadLogging", "arn:aws:s3:::photos")), "photos", true), 200, "")
+	turnedOn := w.newest()
+	w.wantReadLog("with a new record", iam.At(w.now()))
+	w.want(w.undo(w.user("denied", allow("*", "*"), deny("doorward:SetReadLogging", "*")), turnedOn), 403, "AccessDenied")
+	w.mustUndo(w.root, turnedOn)
+	w.wantReadLog("after the undo", 0)
 }

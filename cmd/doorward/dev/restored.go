@@ -14,17 +14,26 @@ import (
 // the restore otherwise, because all its state is in that directory.
 const restoredMarker = "restored"
 
-// recordRestore records what a restore has erased. It removes the marker last, so the next start repeats an interrupted attempt.
-func (p *parts) recordRestore() error {
-	path := filepath.Join(p.Dir, restoredMarker)
-	marker, err := os.Stat(path)
+// beginRestore looks for the marker, before the node starts.
+func (p *parts) beginRestore() error {
+	marker, err := os.Stat(filepath.Join(p.Dir, restoredMarker))
 	if errors.Is(err, fs.ErrNotExist) || err == nil && marker.IsDir() {
 		return nil
 	} else if err != nil {
 		return err
 	}
+	p.restored = marker
+	return nil
+}
+
+// finishRestore records the gap of the access log. It removes the marker last, so the next start repeats an interrupted attempt.
+func (p *parts) finishRestore() error {
+	if p.restored == nil {
+		return nil
+	}
+	path := filepath.Join(p.Dir, restoredMarker)
 	if p.accessLog != nil {
-		if err := p.accessLog.RecordRestore(p.running, marker.ModTime()); err != nil {
+		if err := p.accessLog.RecordRestore(p.running, p.restored.ModTime()); err != nil {
 			return fmt.Errorf("%s marks a restore, whose gap cannot be written to the access log: %w", path, err)
 		}
 	}
