@@ -28,7 +28,7 @@ func surveyLogHosts(c *call.Call) *logHosts {
 		if !s.Connected {
 			continue
 		}
-		if len(s.Status.Gateways) == 0 {
+		if len(s.Status.Gateways) == 0 && s.Address != "" { // the gateway in a node's process reports only some seconds after the start
 			hosts.unlogged = append(hosts.unlogged, s.Name)
 		}
 		for _, g := range s.Status.Gateways {
