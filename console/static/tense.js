@@ -9,7 +9,7 @@ const regularVerbs = "add allow approve assign assume attach call cancel change 
 const infinitives = {
   ...Object.fromEntries(regularVerbs.split(" ").map((verb) => [verb.replace(/e?$/, "ed"), verb])),
   copied: "copy", denied: "deny", froze: "freeze", omitted: "omit", queried: "query", read: "read", sent: "send",
-  set: "set", transferred: "transfer", undid: "undo", unfroze: "unfreeze", withdrew: "withdraw",
+  set: "set", transferred: "transfer", turned: "turn", undid: "undo", unfroze: "unfreeze", withdrew: "withdraw",
 };
 
 /**
