@@ -24,7 +24,7 @@ func (s *viewer) createsBucket(e *iam.HistoryEntry, r *iam.Changed) bool {
 	if b.CreateRequest != "" || e.Actor.Account() != first {
 		return true
 	}
-	return b.Account == first && b.Policy == "" && describe(e).Action != v1.AssignBucket.Pattern // as a sidecar reports it
+	return b.Account == first && b.Policy == "" && b.LogsReadsSince == 0 && describe(e).Action != v1.AssignBucket.Pattern // as a sidecar reports it
 }
 
 func (s *viewer) createsAnyBucket(e *iam.HistoryEntry) bool {
@@ -73,6 +73,13 @@ func blockOf(b *iam.Bucket) string {
 		}
 	}
 	return cmp.Or(strings.Join(on, ", "), "nothing blocked")
+}
+
+func readLoggingOf(b *iam.Bucket) string {
+	if b == nil || b.LogsReadsSince == 0 {
+		return "off"
+	}
+	return "on"
 }
 
 // planBucket returns the bucket to restore, with the statement for the public access blocks that will apply. The bucket's own

@@ -277,6 +277,7 @@ func (s *viewer) diffFields(r *iam.Changed, others []iam.Changed) (all []v1.Effe
 			note(recordName(r), "S3 server", was.Bucket.BackendName(), is.Bucket.BackendName())
 			note(recordName(r), "frozen", fmt.Sprint(was.Bucket.Frozen), fmt.Sprint(is.Bucket.Frozen))
 		}
+		note(recordName(r), "read logging", readLoggingOf(was.Bucket), readLoggingOf(is.Bucket))
 		note(recordName(r), "public access block", blockOf(was.Bucket), blockOf(is.Bucket))
 	case was.Delete == nil && is.Delete == nil:
 		if is.User != nil {
