@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"io"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -47,6 +48,11 @@ type progress struct {
 	Below int64         `json:"b,omitempty"` // all batches with lower numbers
 	Lines map[int64]int `json:"l,omitempty"` // the first lines of other batches, or allLines
 	Gap   string        `json:"g,omitempty"` // the reason of the last gap that was reported
+
+	// The backlog is the stored batches that the last complete listing has left unread.
+	Unread map[string]int64 `json:"u,omitempty"` // by date: their lowest number
+	Last   int64            `json:"e,omitempty"` // their highest number
+	Next   int64            `json:"n,omitempty"` // the value of Below once they are read
 }
 
 const allLines = -1
@@ -67,7 +73,15 @@ func (c *cursor) progressOf(writer string) *progress {
 
 func (p *progress) hasRead(number int64) bool { return number < p.Below || p.Lines[number] == allLines }
 
+// advance marks the batches below a number as read, except for the backlog.
 func (p *progress) advance(below int64) {
+	p.Next = below
+	for _, number := range p.Unread {
+		below = min(below, number)
+	}
+	if len(p.Unread) == 0 {
+		p.Last, p.Next = 0, 0
+	}
 	p.Below = max(p.Below, below)
 	maps.DeleteFunc(p.Lines, func(number int64, _ int) bool { return number < p.Below })
 }
@@ -84,7 +98,7 @@ func (c *cursor) encode() string {
 func parseCursor(text, scope string) (*cursor, error) {
 	var c cursor
 	plain := flate.NewReader(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(text)))
-	if json.NewDecoder(io.LimitReader(plain, maxCursor)).Decode(&c) != nil || c.Writers == nil {
+	if json.NewDecoder(io.LimitReader(plain, maxCursor)).Decode(&c) != nil || c.Writers == nil || slices.ContainsFunc(c.listUnreadDates(), isNoDate) {
 		return nil, iam.Errorf(iam.ValidationError, "The cursor is damaged, or is not from the access log. Start again without it.")
 	}
 	if c.Scope != scope {

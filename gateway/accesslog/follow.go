@@ -46,30 +46,48 @@ func (s *search) follow(ctx context.Context, page *v1.AccessLogPage) error {
 	}
 	today := now.Format(time.DateOnly)
 	stored := fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, today, p.running, p.stopped)))
-	folder := "date=" + today + "/"
-	listsAll := stored != p.at.Stored
-	if listsAll {
-		folder = ""
-		if err := p.findExpired(ctx); err != nil {
-			return err
-		}
+	switch unread := p.at.listUnreadDates(); {
+	case len(unread) > 0:
+		err = p.readBacklog(ctx, slices.Min(unread))
+	case stored != p.at.Stored:
+		err = p.readAllDates(ctx, stored, now)
+	default:
+		err = p.readDate(ctx, today)
 	}
-	sources, err := p.listNumbered(ctx, folder)
+	if err != nil {
+		return err
+	}
+	page.Cursor = p.at.encode()
+	page.Reads = s.log.logsReads(cmp.Or(s.query.Bucket, "*"))
+	s.addGapsTo(page)
+	return nil
+}
+
+func (p *poll) readDate(ctx context.Context, date string) error {
+	sources, err := p.listNumbered(ctx, "date="+date+"/")
+	if err != nil {
+		return err
+	}
+	return p.readNew(ctx, sources)
+}
+
+// readAllDates records the digest of the statuses in the cursor, unless stored batches remain unread.
+func (p *poll) readAllDates(ctx context.Context, stored string, now time.Time) error {
+	if err := p.findExpired(ctx); err != nil {
+		return err
+	}
+	sources, err := p.listNumbered(ctx, "")
 	if err != nil {
 		return err
 	}
 	if err := p.readNew(ctx, sources); err != nil {
 		return err
 	}
-	if listsAll {
-		p.compact(sources)
-	}
-	if listsAll && !page.HasMore {
+	p.compact(sources)
+	p.at.Stored = ""
+	if len(p.at.listUnreadDates()) == 0 {
 		p.at.Stored, p.at.Listed = stored, now
 	}
-	page.Cursor = p.at.encode()
-	page.Reads = s.log.logsReads(cmp.Or(s.query.Bucket, "*"))
-	s.addGapsTo(page)
 	return nil
 }
 
@@ -216,7 +234,7 @@ func (p *poll) takeLine(line []byte) error {
 	return nil
 }
 
-// compact shortens the cursor after a listing of all dates, and removes the processes that have left no trace.
+// compact shortens the cursor after a listing of all dates, records the backlog, and removes the processes that have left no trace.
 func (p *poll) compact(sources []numbered) {
 	below := maps.Clone(p.running)
 	for _, o := range sources {
@@ -226,9 +244,14 @@ func (p *poll) compact(sources []numbered) {
 		}
 		below[o.writer] = number
 	}
+	room := maxBacklog
 	for _, o := range sources {
-		if !p.at.progressOf(o.writer).hasRead(o.number) {
+		switch own := p.at.progressOf(o.writer); {
+		case own.hasRead(o.number):
+		case o.key == "" || room == 0:
 			below[o.writer] = min(below[o.writer], o.number)
+		case own.postpone(&o):
+			room--
 		}
 	}
 	for writer := range p.at.Writers {
