@@ -58,6 +58,10 @@ func TestChangesBeyondTheLogsBudgetAreThrottled(t *testing.T) {
 			{member, "DELETE", "/flooding/a", true},
 			{member, "PUT", "/flooding-new", true},
 			{member, "DELETE", "/flooding/a/../b", true}, // a later check rejects it
+			{member, "DELETE", "/flooding/a?tagging", true},
+			{member, "DELETE", "/flooding", true},
+			{member, "DELETE", "/flooding?lifecycle", false},
+			{member, "DELETE", "/flooding?policy", false},
 			{member, "GET", "/flooding/a", false},
 			{worldOf(t).root, "DELETE", "/bucket/a", false},
 		} {
@@ -65,6 +69,7 @@ func TestChangesBeyondTheLogsBudgetAreThrottled(t *testing.T) {
 				t.Errorf("%s: %s %s: %s", name, row.method, row.target, text)
 			}
 		}
+		wait.Until(t, "the deletion of the rules is logged", func() bool { return strings.Contains(log.String(), "DeleteBucketLifecycle") })
 		if all := g.Findings(); !health.Has(all, health.AccessLogBudgetUsed) || !strings.Contains(strings.Join(health.Lines(all), ""), string(id)) {
 			t.Errorf("%s: the findings are %q", name, health.Lines(all))
 		}
