@@ -143,3 +143,54 @@ func TestUnusedAccess(t *testing.T) {
 		t.Errorf("with inline policies, page by page: %s", got)
 	}
 }
+
+func TestUnusedBuiltinPoliciesCountTheHoldersOfOneAccount(t *testing.T) {
+	t.Parallel()
+	activity := &lately{uses: map[string]map[string]iam.Day{}}
+	w := newWorldAs(t, call.Config{Activity: activity})
+	const administrator = "arn:aws:iam::aws:policy/administrator"
+	mia := w.tenant("mia", allow("*", "*"))
+	attach := func(by credentials, user string, policies ...string) {
+		w.must(by, "CreateUser", "UserName", user)
+		for _, arn := range policies {
+			w.must(by, "AttachUserPolicy", "UserName", user, "PolicyArn", arn)
+		}
+	}
+	own := w.must(mia, "CreatePolicy", "PolicyName", "zeta", "PolicyDocument", allow("s3:GetObject", "*")).text("Arn")
+	attach(mia, "ada", administrator, home+"policy/readonly", own)
+	attach(mia, "bea", home+"policy/readonly", home+"policy/writeonly")
+	attach(w.root, "otto", administrator, home+"policy/readonly", home+"policy/readwrite")
+	activity.uses["otto"] = map[string]iam.Day{"s3:GetObject": iam.At(w.now()).Day()}
+	list := func(by credentials, query string) (rows []string) {
+		for marker := ""; len(rows) < 20; {
+			var page v1.Unused
+			decodeInto(t, w.json(by, "GET", "/v1/unused-access?"+query+marker, ""), &page)
+			for _, p := range page.Policies {
+				if p.ARN == "" {
+					p.Policy = "inline"
+				}
+				rows = append(rows, fmt.Sprint(p.Policy, " ", p.Holders, p.Builtin, p.Document != ""))
+			}
+			if page.Marker == "" {
+				break
+			}
+			marker = "&Marker=" + page.Marker
+		}
+		return rows
+	}
+	const ofTenant = "[zeta 1 false false administrator 1 true false readonly 2 true false writeonly 1 true false inline 1 false false]"
+	for _, row := range []struct {
+		by          credentials
+		query, want string
+	}{
+		{mia, "MaxItems=100", ofTenant},
+		{mia, "MaxItems=1", ofTenant},
+		{mia, "policy=readonly", "[readonly 2 true false]"},
+		{mia, "policy=" + administrator, "[administrator 1 true false]"},
+		{w.root, "MaxItems=1", "[readonly 1 true true readwrite 1 true true administrator 1 true true]"},
+	} {
+		if got := fmt.Sprint(list(row.by, row.query)); got != row.want {
+			t.Errorf("%s: %s, want %s", row.query, got, row.want)
+		}
+	}
+}

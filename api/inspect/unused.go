@@ -33,7 +33,7 @@ func ListUnused(c *call.Call) (*v1.Unused, error) {
 	from := c.Now.Day() - iam.Day(days) + 1
 	wanted := func(p *grant) bool {
 		one := c.Form["policy"]
-		return c.Matches(p.name) && (one == "" || iam.Fold(one) == iam.Fold(p.name) || one == string(p.arn))
+		return c.Matches(p.name) && (one == "" || iam.Fold(one) == iam.Fold(p.name) && !isShadowed(c, p) || one == string(p.arn))
 	}
 	found, people := []v1.UnusedPolicy{}, directoryPolicies(c)
 	placed := &placedUses{c: c, hasGap: true} // the summary cannot tell about a longer period
@@ -50,7 +50,7 @@ func ListUnused(c *call.Call) (*v1.Unused, error) {
 		}
 		x, some := findUnused(&p, &known, placed, from)
 		if people[p.arn] && blind {
-			x, some = v1.UnusedPolicy{Policy: p.name, ARN: p.arn, Actions: []v1.UnusedEntry{}, People: true}, true
+			x, some = v1.UnusedPolicy{Policy: p.name, ARN: p.arn, Builtin: p.isBuiltin, Actions: []v1.UnusedEntry{}, People: true}, true
 		}
 		if some {
 			found = append(found, x)
@@ -62,6 +62,12 @@ func ListUnused(c *call.Call) (*v1.Unused, error) {
 		Since: formatDay(known.Since), Complete: known.Since <= from && !known.Full && len(known.Nodes) == 0,
 		Policies: found[:len(shown)], Page: v1.Page{Marker: end.Marker}, SilentNodes: c.NodeIDs(known.Nodes),
 	}, err
+}
+
+// isShadowed reports whether the name of a built-in policy means a policy of the caller's account.
+func isShadowed(c *call.Call, p *grant) bool {
+	own, exists := c.View.PolicyNamed(c.Caller.Account, p.name)
+	return p.isBuiltin && exists && own.ARN() != p.arn
 }
 
 // directoryPolicies returns the policies that are mapped to users of the LDAP directory.
@@ -81,34 +87,37 @@ func formatDay(d iam.Day) string { return d.Time().ISO()[:len("2026-12-20")] }
 type grant struct {
 	name      string
 	arn       iam.ARN // of a managed policy
+	mark      string  // likewise
+	isBuiltin bool
 	on        iam.Ref // of an inline one
 	document  string
 	to        iter.Seq[iam.Ref]
 	ldapUsers iam.Ref // the LDAP users who have it; zero if none
 }
 
-// listPolicyGrants yields the account's managed policies and then its inline policies, starting after a marker.
+// listPolicyGrants yields the managed policies that the account can attach and then its inline policies, starting after a marker.
 func listPolicyGrants(c *call.Call, after string) iter.Seq[grant] {
-	last, inline := strings.CutPrefix(after, inlineMark)
 	return func(yield func(grant) bool) {
-		if !inline {
-			last = ""
-			for p := range c.View.Policies(c.Caller.Account, after) {
-				if !yield(grant{name: p.Name, arn: p.ARN(), document: p.DefaultDocument(), to: grantees(c, c.View.AttachedTo(p.ARN(), p.Account))}) {
-					return
-				}
+		if strings.Contains(after, " ") {
+			inlineGrants(c, strings.TrimPrefix(after, inlineMark), yield)
+			return
+		}
+		for p := range entity.Policies(c, after) {
+			holders := grantees(c, c.View.AttachedTo(p.ARN(), c.Caller.Account))
+			if !yield(grant{name: p.Name, arn: p.ARN(), mark: entity.PolicyMark(c, p), isBuiltin: p.Builtin, document: p.DefaultDocument(), to: holders}) {
+				return
 			}
 		}
-		inlineGrants(c, last, yield)
+		inlineGrants(c, "", yield)
 	}
 }
 
-// inlineMark is the prefix of the markers of inline policies. No policy name contains it.
+// inlineMark is the prefix of the markers of inline policies. Only these markers contain a space.
 const inlineMark = ":"
 
 func (g grant) marker() string {
 	if g.arn != "" {
-		return g.name
+		return g.mark
 	}
 	return inlineMark + entity.PrincipalMark(g.on) + " " + g.name
 }
@@ -147,7 +156,7 @@ func findUnused(p *grant, known *nodeapi.LastUses, placed *placedUses, from iam.
 		return x, false
 	}
 	last := map[string]iam.Day{}
-	x = v1.UnusedPolicy{Policy: p.name, ARN: p.arn}
+	x = v1.UnusedPolicy{Policy: p.name, ARN: p.arn, Builtin: p.isBuiltin}
 	if p.arn == "" {
 		x.Grant = describeGrant(p.name, p.document)
 	}

@@ -25,7 +25,7 @@ var (
 	ReviewAccess = Call[None, Review]{route("GET /v1/access-review", "iam:GetAccountAuthorizationDetails",
 		"list the policies and groups of each identity, with grant date, grantor, expiration and [last use](../review-access.md#access-reviews); `days` lists only access that expires within that many days", Marker, MaxItems, EndsWithin)}
 	ListUnusedAccess = Call[None, Unused]{list("GET /v1/unused-access", "doorward:ListUnusedAccess",
-		"list the policies in use that have permissions which were not used in `days` (default 90), or only one `policy`; an inline policy names its `user`, `group` or `role`. Each entry has the unused `actions`, and `document`, the policy without them. `complete` reports whether all usage in that period is known; accepts `search`", UnusedFor, OfPolicy)}
+		"list the policies with holders in the account, including built-in policies, that have permissions which were not used in `days` (default 90), or only one `policy`; an inline policy names its `user`, `group` or `role`. Each entry has the unused `actions`, and `document`, the policy without them. `complete` reports whether all usage in that period is known; accepts `search`", UnusedFor, OfPolicy)}
 	ListRefused = Call[None, Refused]{route("GET /v1/refused-requests", "doorward:ListRefusedRequests",
 		"list the newest requests that the sidecars denied, at most `limit`, optionally filtered by `user`, `bucket`, `id` and `search`. Each entry has `explain`, the body for `POST /v1/explain`, and `allow`, a policy that allows only its first permission; `further` lists the other permissions that it lacked, and `omitted` counts those that are not recorded; `allowed_now` marks requests that would now be allowed with their recorded `conditions`, and `undetermined` lists what is not recorded if the result depends on it. After the time `complete_since`, the list has every request by the account's own users that a connected sidecar denied. If that field is absent, completeness is unknown. For a key of the caller's account, `credential` has its `kind`, `owner` and present `state`, and `denied_by_own_policy` marks a denial by the policy of the service account or session. `by_hour` counts the denied requests of the last 24 hours", Limit, Marker, Search, OfUser, OfBucket, OfID)}
 	DraftPolicies = Call[DeniedIDs, Drafts]{question("POST /v1/refused-requests/drafts", "doorward:ListRefusedRequests",
@@ -346,11 +346,12 @@ func (p Review) Items() []Held { return p.Access }
 // UnusedPolicy is a policy that is in use and has unused permissions.
 type UnusedPolicy struct {
 	Policy   string        `json:"policy"`
-	ARN      iam.ARN       `json:"arn,omitempty"`   // of a managed policy
-	User     string        `json:"user,omitempty"`  // the owner of an inline policy
-	Group    string        `json:"group,omitempty"` // likewise
-	Role     string        `json:"role,omitempty"`  // likewise
-	Holders  int           `json:"holders"`         // users and roles, including through groups
+	ARN      iam.ARN       `json:"arn,omitempty"`     // of a managed policy
+	Builtin  bool          `json:"builtin,omitempty"` // it cannot be changed or deleted
+	User     string        `json:"user,omitempty"`    // the owner of an inline policy
+	Group    string        `json:"group,omitempty"`   // likewise
+	Role     string        `json:"role,omitempty"`    // likewise
+	Holders  int           `json:"holders"`           // users and roles, including through groups
 	Actions  []UnusedEntry `json:"actions"`
 	People   bool          `json:"people,omitempty"`   // LDAP users have it, and their usage is not fully known
 	Document string        `json:"document,omitempty"` // the policy without the unused actions; empty if none were used

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -18,7 +19,7 @@ func newPolicyUnused(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "unused [POLICY]",
 		Short: "List unused permissions, or print a policy without them",
-		Long:  "List the actions that policies, including inline policies, allow but that no principal with the policy used within a period. With --narrow, print the policy without those actions, for you to review and save.",
+		Long:  "List the actions that policies, including inline and built-in policies, allow but that no principal of your account with the policy used within a period. With --narrow, print the policy without those actions, for you to review and save.",
 		Example: `  doorward policy unused
   doorward policy unused uploads --days 180
   doorward policy unused uploads --narrow > uploads.json`,
@@ -42,8 +43,9 @@ func newPolicyUnused(a *app) *cobra.Command {
 				csvHeader: []string{"POLICY", "HOLDERS", "ACTION", "LAST USED", "IN USE", "INLINE OF"},
 			}
 			for _, p := range unused.Policies {
+				name := nameUnused(&p, unused.Policies)
 				for _, entry := range p.Actions {
-					t.add(p.Policy, strconv.Itoa(p.Holders), entry.Action, orDash(entry.LastUsed), orDash(strings.Join(entry.Used, " ")), orDash(p.User+p.Group+p.Role))
+					t.add(name, strconv.Itoa(p.Holders), entry.Action, orDash(entry.LastUsed), orDash(strings.Join(entry.Used, " ")), orDash(p.User+p.Group+p.Role))
 				}
 			}
 			return a.list(unused, t)
@@ -52,6 +54,17 @@ func newPolicyUnused(a *app) *cobra.Command {
 	cmd.Flags().IntVar(&days, "days", 90, "`NUMBER` of days without use, at most 365")
 	cmd.Flags().BoolVar(&narrow, "narrow", false, "print the policy without the unused actions")
 	return cmd
+}
+
+// nameUnused returns the name of a policy, or the ARN of a built-in policy whose name a listed policy of the account has too.
+func nameUnused(p *v1.UnusedPolicy, all []v1.UnusedPolicy) string {
+	isNamesake := func(other v1.UnusedPolicy) bool {
+		return other.ARN != "" && other.ARN != p.ARN && strings.EqualFold(other.Policy, p.Policy)
+	}
+	if p.Builtin && slices.ContainsFunc(all, isNamesake) {
+		return string(p.ARN)
+	}
+	return p.Policy
 }
 
 // warnIncomplete warns if the usage data is incomplete, because a listed action may then be in use.
@@ -73,6 +86,8 @@ func (a *app) printNarrowed(policy string, unused []v1.UnusedPolicy) error {
 		return withHint(fmt.Errorf("LDAP users have the policy %s, and their usage data for this period is incomplete", policy), "List the policy's LDAP attachments with `doorward ldap list`, or choose a shorter period with `--days`.")
 	case unused[0].Document == "" && unused[0].ARN == "":
 		return withHint(fmt.Errorf("no action that the inline policy %s allows was used", policy), "Delete it with `aws iam delete-user-policy`, or the equivalent command for a group or role.")
+	case unused[0].Document == "" && unused[0].Builtin:
+		return withHint(fmt.Errorf("no action that the built-in policy %s allows was used", policy), "Detach it from the principals that `doorward policy holders %s` lists.", policy)
 	case unused[0].Document == "":
 		return withHint(fmt.Errorf("no action that policy %s allows was used", policy), "Detach and delete it with `doorward policy delete %s --cascade`.", policy)
 	}
