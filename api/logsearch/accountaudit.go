@@ -26,13 +26,20 @@ func ListAccountAudit(c *call.Call) (*v1.AccountAudit, error) {
 		}
 	}
 	search := searchAudit(c, v1.MaxItems.In(c.Form, call.DefaultItems))
+	if search.period, err = parseAuditPeriod(c); err != nil {
+		return nil, err
+	}
 	search.own, search.maxScan = true, maxAuditScan
 	search.hide = func(r *audit.Record) { redactRecord(r, c.Caller.Account) }
 	found, next, err := search.readBefore(min(end, sequence+1))
 	if err != nil {
 		return nil, err
 	}
-	answer := &v1.AccountAudit{Records: []v1.AccountRecord{}}
+	begins, err := search.findBeginning()
+	if err != nil {
+		return nil, err
+	}
+	answer := &v1.AccountAudit{Records: []v1.AccountRecord{}, Begins: begins, Incomplete: c.Node.IsAuditIncomplete()}
 	for _, e := range slices.Backward(found) {
 		var r audit.Record
 		if err := json.Unmarshal(e.Record, &r); err != nil {

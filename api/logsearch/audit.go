@@ -19,6 +19,9 @@ func ReadAudit(c *call.Call) (*v1.AuditLog, error) {
 		return nil, err
 	}
 	search := searchAudit(c, int(c.Seconds("limit", 100)))
+	if search.period, err = parseAuditPeriod(c); err != nil {
+		return nil, err
+	}
 	var entries []audit.Entry
 	var next, first uint64 // first is the sequence number before the first record read
 	if text := c.Form["after"]; text != "" {
@@ -41,8 +44,15 @@ func ReadAudit(c *call.Call) (*v1.AuditLog, error) {
 	if err != nil {
 		return nil, err
 	}
+	begins, err := search.findBeginning()
+	if err != nil {
+		return nil, err
+	}
 	c.Follow(auditFilter(c), first)
-	return &v1.AuditLog{Entries: append([]audit.Entry{}, entries...), Changes: listChanges(entries), Next: next, Sequence: sequence, Head: head.String(), Incomplete: c.Node.IsAuditIncomplete()}, nil
+	return &v1.AuditLog{
+		Entries: append([]audit.Entry{}, entries...), Changes: listChanges(entries), Next: next, Sequence: sequence, Head: head.String(),
+		Incomplete: c.Node.IsAuditIncomplete(), Begins: begins,
+	}, nil
 }
 
 func listChanges(entries []audit.Entry) (sequences []uint64) {

@@ -30,6 +30,7 @@ type auditSearch struct {
 	limit   int // maximum number of matches
 	maxScan int // maximum number of records to read
 	narrow  bool
+	period  auditPeriod
 	own     bool                  // only records about the caller's account
 	hide    func(r *audit.Record) // removes fields that the caller must not see or search
 
@@ -46,7 +47,7 @@ func searchAudit(c *call.Call, limit int) *auditSearch {
 
 // auditFilter encodes all search filters as one string.
 func auditFilter(c *call.Call) (text string) {
-	for _, name := range []string{"show", "caller", "user", "search", v1.DerivedFrom.Name} {
+	for _, name := range []string{"show", "caller", "user", "search", v1.DerivedFrom.Name, v1.SinceTime.Name, v1.UntilTime.Name} {
 		if value := c.Form[name]; value != "" {
 			text += fmt.Sprintf("%s=%q ", name, value)
 		}
@@ -68,6 +69,7 @@ func (s *auditSearch) isMatch(r *audit.Record) bool {
 	case s.own && r.Account != s.AccountInLog() && !slices.Contains(r.Accounts, s.Caller.Account),
 		s.own && s.isAboutOthers(r),
 		source != "" && r.AccessKey != source && !slices.Contains(r.IssuedBy, source),
+		s.period.isSet() && s.period.excludes(r.Time),
 		s.selects != nil && !s.selects(r),
 		show == "changes" && !r.Changes(),
 		show == "refused" && r.Outcome == "ok",
@@ -125,6 +127,9 @@ func (s *auditSearch) newPrefilter() (mayMatch func(line []byte) bool) {
 	}
 	onlyDenied := s.Form["show"] == "refused"
 	return func(line []byte) bool {
+		if s.period.isSet() && s.period.excludesLine(line) {
+			return false
+		}
 		return !(onlyDenied && isSuccess(line)) && !slices.ContainsFunc(needed, func(text []byte) bool { return !bytes.Contains(line, text) })
 	}
 }

@@ -20,7 +20,7 @@ var (
 	GetOwnAccount = Call[None, Account]{route("GET /v1/account", "iam:GetAccountSummary",
 		"show the caller's own account with its quotas, quota usage (`in_use`), limits and service control policies")}
 	ListAccountAudit = Call[None, AccountAudit]{route("GET /v1/account/audit", "doorward:ReadAccountAudit",
-		"list the calls that concern the caller's account, newest first, paginated; accepts `show`, `caller`, `user`, `derived_from` and `search` as `GET /v1/audit` does. The records omit nodes, and the address from which the operator acts in the account", Marker, MaxItems, ShowCalls, ByCaller, AboutUser, SearchCalls, DerivedFrom)}
+		"list the calls that concern the caller's account, newest first, paginated; accepts `show`, `caller`, `user`, `derived_from`, `search`, `since` and `until` as `GET /v1/audit` does. The records omit nodes, and the address from which the operator acts in the account", Marker, MaxItems, ShowCalls, ByCaller, AboutUser, SearchCalls, DerivedFrom, SinceTime, UntilTime)}
 )
 
 // Account is a tenant of the store, or the store's first account, which has no name.
@@ -143,5 +143,8 @@ func AccountRecordOf(r *audit.Record) AccountRecord {
 // AccountAudit is a page of the calls that concern an account, newest first.
 type AccountAudit struct {
 	Records []AccountRecord `json:"records"`
+	// Begins and Incomplete are as in [AuditLog]. A tenant's log begins no earlier than its account.
+	Begins     string `json:"begins,omitempty"`
+	Incomplete bool   `json:"incomplete,omitempty"`
 	Page
 }

@@ -16,7 +16,7 @@ var (
 	ListSidecars = Call[None, Sidecars]{route("GET /v1/sidecars", "doorward:ListSidecars",
 		"list the sidecars with lag, staleness and load")}
 	ReadAudit = Call[None, AuditLog]{route("GET /v1/audit", "doorward:ReadAudit",
-		"list the newest records of the audit log, at most `limit`, or the records `after` or `before` a sequence number. Filters: `show` (`changes`, which excludes sessions that users start, or `refused`), `caller` (name or ARN), `user` (calls by or about a user), `derived_from` (calls with a key or session, or with a credential that it issued) and `search`. `next` is the `after` or `before` value for the next page; if it is absent, there are no older records", After, Limit, Before, ShowCalls, ByCaller, AboutUser, SearchCalls, DerivedFrom)}
+		"list the newest records of the audit log, at most `limit`, or the records `after` or `before` a sequence number. Filters: `show` (`changes`, which excludes sessions that users start, or `refused`), `caller` (name or ARN), `user` (calls by or about a user), `derived_from` (calls with a key or session, or with a credential that it issued), `search`, and `since` and `until` (RFC 3339; `until` is exclusive), with which `begins` is the time of the oldest record. `next` is the `after` or `before` value for the next page; if it is absent, there are no older records", After, Limit, Before, ShowCalls, ByCaller, AboutUser, SearchCalls, DerivedFrom, SinceTime, UntilTime)}
 	Import = Call[portable.Import, portable.Plan]{route("POST /v1/import", "doorward:Import",
 		"import identities, see [import](../import.md)")}
 	Export = Call[None, portable.Document]{route("GET /v1/export", "doorward:Export",
@@ -65,6 +65,8 @@ type AuditLog struct {
 	Head     string `json:"head"`
 	// Incomplete is set if the node's audit log has lacked the cluster's newest records for a minute.
 	Incomplete bool `json:"incomplete,omitempty"`
+	// Begins is the time of the node's oldest record. It is set if the query has a period.
+	Begins string `json:"begins,omitempty"`
 }
 
 // Settings holds the store's settings, with defaults filled in. The JSON names are documented and must not change.
