@@ -22,6 +22,9 @@ var Managed = []Builtin{
 	managed("IAMUserChangePassword", "Change one's own secret key.",
 		rule{"iam:ChangePassword", oneself},
 		rule{"iam:GetAccountPasswordPolicy", "*"}),
+	managed("access-auditor", "Find out who can, could and did access data. Read identities, bucket policies and the logs, but no objects; change nothing.",
+		rule{"doorward:AnalyzeTraffic doorward:Describe* doorward:Get* doorward:List* doorward:ReadAccountAudit doorward:ReadAudit doorward:SearchAccessLog " +
+			"iam:GenerateCredentialReport iam:Get* iam:List* iam:Simulate* s3:GetBucketPolicy sts:GetAccessKeyInfo", "*"}),
 	managed("administrator", "Every action of IAM, STS, S3 and Doorward itself.",
 		rule{"doorward:* iam:* s3:* sts:*", "*"}),
 	managed("auditor", "Read identities, the audit log and objects; change nothing. No access log, export or policy suggestions.",
