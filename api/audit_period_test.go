@@ -38,10 +38,10 @@ func TestTheAuditLogOfAPeriod(t *testing.T) {
 	}
 	period := "search=Probe&since=" + at(0) + "&until=" + at(24)
 	for query, want := range map[string]string{
-		period:                        "[first operator-first buffered operator-buffered]",
-		period + "&after=0":           "[first operator-first buffered operator-buffered]",
-		"search=-&since=" + at(24):    "[operator-after operator-later]",
-		"search=slow&until=" + at(-1): "[slow-clock operator-slow-clock]",
+		period:                            "[first operator-first buffered operator-buffered]",
+		period + "&after=0":               "[first operator-first buffered operator-buffered]",
+		"search=operator&since=" + at(24): "[operator-after operator-later]",
+		"search=slow&until=" + at(-1):     "[slow-clock operator-slow-clock]",
 	} {
 		var page v1.AuditLog
 		decodeInto(t, w.json(w.root, "GET", "/v1/audit?"+query, ""), &page)

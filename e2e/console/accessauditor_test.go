@@ -14,7 +14,7 @@ func TestAnAccessAuditorAsksEachQuestionAndReadsNoObject(t *testing.T) {
 	s.doorward(t, "activity", "enable")
 	physics := s.tenant(t, "physics")
 	physics.object(t, "PUT", "data", "", "")
-	physics.object(t, "PUT", "data", "?policy", `{"Statement":[{"Sid":"Kept","Effect":"Deny","Principal":"*","Action":"s3:DeleteObject","Resource":"arn:aws:s3:::data/*"}]}`)
+	physics.send(t, "PUT", "data", "?policy", `{"Statement":[{"Sid":"Kept","Effect":"Deny","Principal":"*","Action":"s3:DeleteObject","Resource":"arn:aws:s3:::data/*"}]}`)
 	for name, policy := range map[string]string{"audrey": "access-auditor", "walter": "readwrite"} {
 		physics.doorward(t, "user", "create", name, "--secret-key-file", s.file(t, password), "--policy", policy)
 	}
