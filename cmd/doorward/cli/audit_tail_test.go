@@ -28,7 +28,7 @@ func (p pagedAudit) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	if p.isTenant && r.URL.Path == "/v1/audit" {
 		w.WriteHeader(http.StatusForbidden)
-		fmt.Fprint(w, `{"code":"AccessDenied","message":"Denied."}`)
+		fmt.Fprint(w, `{"error":{"code":"AccessDenied","message":"Denied."}}`)
 		return
 	}
 	end, _ := strconv.Atoi(cmp.Or(r.FormValue("before"), r.FormValue("Marker"), strconv.Itoa(pagedCalls+1)))
