@@ -26,6 +26,7 @@ type budget struct {
 	uncompressed int     // bytes of buffered changes, and those reserved for running requests
 	refilled     time.Time
 	throttled    time.Time
+	settings     settingsBudget
 }
 
 func (b *budget) capacity() float64 { return float64(max(b.quota, minBudget)) }
@@ -71,7 +72,7 @@ func (l *Log) Reserve(d *sidecar.Decision, operation s3.Operation, objects, keyB
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	own := &b.useLocked(findOwner(d, operation)).budget
-	if !own.hasRoom(d.StorageQuota, b.limits.slack(), now) {
+	if !own.hasRoom(d.StorageQuota, b.limits.slack(), now) && !own.settings.admit(d, operation, now) {
 		own.throttled = now
 		return Reservation{}, false
 	}
