@@ -81,6 +81,7 @@ var v1Matrix = matrixOf(map[string][3]string{
 	"DELETE /v1/scim/token":                    {"/v1/scim/token", "", "*"},
 	"GET /v1/approvers":                        {"/v1/approvers", "", "*"},
 	"PUT /v1/approvers":                        {"/v1/approvers", `{"bucket":"photos","users":["target"]}`, "*"},
+	"GET /v1/past-access":                      {"/v1/past-access?resource=photos&since=2026-11-24T12:00:00Z", "", "*"},
 	"GET /v1/access-review":                    {"/v1/access-review", "", "*"},
 	"GET /v1/settings":                         {"/v1/settings", "", "*"},
 	"PATCH /v1/settings":                       {"/v1/settings", `{"min_session":900}`, "*"},

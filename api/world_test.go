@@ -139,13 +139,29 @@ func (m *memory) Trimmed(account iam.AccountID) (iam.Index, iam.Time) {
 	return m.trimmed[account].Index, m.trimmed[account].Time
 }
 
+func (m *memory) Coverage(account iam.AccountID) (iam.HistoryCoverage, error) {
+	return iam.HistoryCoverage{Since: m.trimmed[account].Time, Trimmed: m.trimmed[account].Time}, nil
+}
+
 func (m *memory) Backward(before iam.Index) iter.Seq2[iam.HistoryEntry, error] {
+	return m.filter(before, func(e *iam.HistoryEntry) bool { return len(e.Changed) > 0 })
+}
+
+func (m *memory) Whole(before iam.Index) iter.Seq2[iam.HistoryEntry, error] {
+	return m.filter(before, func(*iam.HistoryEntry) bool { return true })
+}
+
+func (m *memory) DatedAfter(_ context.Context, before iam.Index, after iam.Time) iter.Seq2[iam.HistoryEntry, error] {
+	return m.filter(before, func(e *iam.HistoryEntry) bool { return e.Time > after })
+}
+
+func (m *memory) filter(before iam.Index, selects func(*iam.HistoryEntry) bool) iter.Seq2[iam.HistoryEntry, error] {
 	m.mu.Lock()
 	past := m.past
 	m.mu.Unlock()
 	return func(yield func(iam.HistoryEntry, error) bool) {
 		for _, e := range slices.Backward(past) {
-			if e.Index < before && !yield(e, nil) {
+			if e.Index < before && selects(&e) && !yield(e, nil) {
 				return
 			}
 		}

@@ -83,6 +83,9 @@ func (m *MemberState) DiagnoseFiles() (all []health.Finding) {
 	default:
 		all = append(all, health.HistoryDamaged.New("%d files have not been repaired, first %s", len(damaged), damaged[0].Path))
 	}
+	if at := m.Faults.HistoryTrimmed; at != 0 {
+		all = append(all, health.HistoryTrimmed.New("its history has reached history.keep_mib, and lacks changes up to %s", at.ISO()))
+	}
 	all = append(all, health.HistoryUnwritable.When(m.Faults.HistoryError)...)
 	if m.Faults.ForwardingFails {
 		all = append(all, health.AuditForwardingFailing.New("it cannot forward the audit log to audit.forward.url"))

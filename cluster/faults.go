@@ -22,6 +22,7 @@ func (n *store) Faults() peer.Faults {
 	}
 	if n.cfg.History != nil {
 		f.DamagedHistory = n.cfg.History.Damage()
+		f.HistoryTrimmed = n.cfg.History.NewestTrim()
 	}
 	if err := n.replica.Err(); err != nil {
 		f.HistoryError = err.Error()

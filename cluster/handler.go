@@ -100,7 +100,7 @@ func (h handler) Health() peer.Health {
 		Version: h.node.cfg.Version, Level: h.node.cfg.Level, Trouble: ailment.Cause, Condition: code,
 		Role: s.Role, Disk: s.Disk, Free: s.Free.Bytes, NoRoom: h.node.raft.NoRoom(), Refusal: h.node.raft.Refusal(),
 		Until: until, History: slices.Sorted(maps.Values(warnings)), Backup: backups.taken, WholeBackup: backups.confirmedAt, Clock: h.node.cfg.Now(), Common: h.node.health.time(),
-		Nodes: h.node.memberPositions(), Unreached: peer.Unreached(s.Members), Faults: h.node.Faults(), Settings: h.node.cfg.SiteWideSettings,
+		Nodes: h.node.memberPositions(), Unreached: peer.Unreached(s.Members), Faults: h.node.Faults(), Settings: h.node.reportSettings(),
 	}
 }
 

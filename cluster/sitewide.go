@@ -2,9 +2,11 @@ package cluster
 
 import (
 	"context"
+	"net/url"
 	"slices"
 
 	"github.com/doorward/doorward/cluster/pki"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/health/sitewide"
 )
 
@@ -35,4 +37,16 @@ func (i issuer) ListSettings(ctx context.Context, member pki.Identity) (reports 
 		}
 	}
 	return slices.Compact(reports), nil
+}
+
+// reportSettings returns the node's [sitewide.Report.Values].
+//
+// Until the floor is 21: the default of history.keep_days is omitted, because nodes of both releases would warn that it differs from 30.
+func (n *store) reportSettings() string {
+	values, err := url.ParseQuery(n.cfg.SiteWideSettings)
+	if err != nil || n.View().Level() >= iam.WholeHistoryLevel || values.Get("history.keep_days") != "400" {
+		return n.cfg.SiteWideSettings
+	}
+	values.Del("history.keep_days")
+	return values.Encode()
 }

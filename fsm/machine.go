@@ -190,6 +190,7 @@ func attempt(next *state.Builder, now iam.Time, e *iam.Envelope, r *iam.Result) 
 		return step{}, nil
 	}
 	s.changed = append(s.listChanged(c), s.forgotten...)
+	s.beginSilent()
 	retired := s.retireSecrets(c, r.Index)
 	persons := s.findChangedPersons()
 	s.commit(next, e)

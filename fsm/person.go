@@ -10,7 +10,7 @@ import (
 )
 
 // One person can have several users. Sidecars find records only by name, so each user lists the other records that restrict it. Like
-// grantors, these links follow from the effect of a command, and are not part of a dry run or of the history. They depend on no policy
+// grantors, these links follow from the effect of a command, and are not part of a dry run or of an undo. They depend on no policy
 // and on no local or provisioned membership, so only a change of identifiers, claims, mappings or a status rewrites a user.
 
 // changedPersons has the causes for which links can be outdated after a command.
@@ -137,6 +137,7 @@ func (s *step) linkPersons(next *state.Builder, changed changedPersons) {
 }
 
 func (s *step) addDerived(next *state.Builder, changes []iam.Change) {
+	s.addSilent(next.Peek(), changes)
 	s.put(changes...)
 	next.Add(changes)
 }

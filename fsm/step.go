@@ -29,6 +29,7 @@ type step struct {
 
 	records   []record      // for the audit log
 	changed   []iam.Changed // for the history
+	silent    silentRecords // likewise
 	forgotten []iam.Changed // likewise: what it is to lose
 	forwarded uint64        // sequence up to which the audit log was forwarded
 }

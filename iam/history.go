@@ -14,6 +14,20 @@ type HistoryEntry struct {
 	Actor   ARN
 	Call    []byte // audit record of the call, without its position in the log; empty for internal commands
 	Changed []Changed
+	// Silent has the former values of the other records that the command has changed and by which access is decided, from
+	// [WholeHistoryLevel] on. They follow from a sign-in, a directory, other records or an upgrade, and are neither listed nor undone.
+	// No record is in an entry twice. The entry that raises the store has the former [Level].
+	Silent []Restored
+}
+
+// IsEmpty reports whether an entry has no records.
+func (e *HistoryEntry) IsEmpty() bool { return len(e.Changed)+len(e.Silent) == 0 }
+
+// HistoryCoverage is what a node's history lacks of the changes that affect one account.
+type HistoryCoverage struct {
+	Since    Time   // changes up to this time may be missing
+	Trimmed  Time   // Since, if the size of the history is the cause; otherwise zero
+	Restores []Time // when the node's files were replaced by an older copy, which lacked the changes since its own newest one
 }
 
 // Changed is a record before and after a command: Was is the change that undoes Is. Either is a deletion if the record did

@@ -6,13 +6,18 @@ import (
 	"crypto/subtle"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/iam"
 )
 
 // A secret that was replaced, or deleted without its owner, may have been retired because it leaked. Undo restores it as disabled
-// unless the caller overrides that. A secret that was deleted together with its user or account works again, unless it has leaked.
+// unless the caller overrides that. A secret that was deleted together with its user or account works again, unless it has leaked
+// or the deletion is older than maxSecretAge.
+
+// maxSecretAge is the age of a change above which its undo enables no secret: no one has guarded that secret since.
+const maxSecretAge = 30 * 24 * time.Hour
 
 // ownerDeletion is the deletion of a user or account by one call, which may have taken several changes.
 type ownerDeletion struct {
@@ -171,6 +176,14 @@ func (c *credentials) retiresSecret(r *iam.Changed) bool {
 	return !withOwner && !(k.Password && c.movedPassword[r.Owner])
 }
 
+// restoresOldSecret reports whether a change is older than maxSecretAge, and has deleted a secret. A password that has only moved to
+// its user's new name is still in use.
+func (c *credentials) restoresOldSecret(r *iam.Changed) bool {
+	k := r.Was.AccessKey
+	hasSecret := k != nil && !(k.Password && c.movedPassword[r.Owner]) || len(scimToken(&r.Was)) > 0
+	return hasSecret && r.Is.Delete != nil && c.entry.Time.Add(maxSecretAge) < c.Now
+}
+
 func scimToken(c *iam.Change) []byte {
 	if c.User == nil || c.User.SCIM == nil {
 		return nil
@@ -182,14 +195,14 @@ func scimToken(c *iam.Change) []byte {
 func (u *undoer) settleSecrets() {
 	for _, at := range u.order {
 		t := u.targets[at]
-		disable := t.retiredSecret && !u.enableSecrets
+		disable := (t.retiredSecret || t.oldSecret) && !u.enableSecrets
 		switch key, token := t.to.AccessKey, scimToken(&t.to); {
 		case key != nil && t.now.AccessKey != nil && u.isSameSecret(key, t.now.AccessKey):
 			same := *key
 			same.Secret = t.now.AccessKey.Secret
 			t.to = iam.Change{AccessKey: &same}
 		case disable && key != nil && key.Status == iam.Active:
-			u.noteDisabled(u.disableKey(t), string(key.ID))
+			u.noteDisabled(t, u.disableKey(t), string(key.ID))
 		case key != nil && key.Status == iam.Active && u.hasDeprovisionedOwner(key):
 			u.notes = append(u.notes, fmt.Sprintf("%s %s is restored as disabled: SCIM has deleted its user.", u.disableKey(t), key.ID))
 		case len(token) == 0 || bytes.Equal(token, scimToken(&t.now)) || t.to.User.Status != iam.Active:
@@ -197,7 +210,7 @@ func (u *undoer) settleSecrets() {
 			user := *t.to.User // which exists only for the token
 			user.Status = iam.Inactive
 			t.to = iam.Change{User: &user}
-			u.noteDisabled("The SCIM token of user", user.Name)
+			u.noteDisabled(t, "The SCIM token of user", user.Name)
 		}
 	}
 }
@@ -231,7 +244,11 @@ func (u *undoer) disableKey(t *target) (kind string) {
 	return "Service account"
 }
 
-func (u *undoer) noteDisabled(what, name string) {
+func (u *undoer) noteDisabled(t *target, what, name string) {
+	reason := "its secret was replaced or deleted"
+	if t.oldSecret {
+		reason = "its secret was deleted more than 30 days ago"
+	}
 	u.disabled = append(u.disabled, name)
-	u.notes = append(u.notes, fmt.Sprintf("%s %s is restored as disabled: its secret was replaced or deleted, and may have leaked.", what, name))
+	u.notes = append(u.notes, fmt.Sprintf("%s %s is restored as disabled: %s, and may have leaked.", what, name, reason))
 }

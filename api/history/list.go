@@ -169,6 +169,9 @@ func List(c *call.Call) (*v1.History, error) {
 	if c.Form["Marker"] == "" && c.WaitForHistory() != nil {
 		c.Warnings = append(c.Warnings, "The history of this node lacks the newest changes. Use another node, or check `doorward status`.")
 	}
+	if c.Form["Marker"] == "" && s.account {
+		warnTrimmed(c)
+	}
 	answer := &v1.History{Changes: []v1.PastChange{}}
 	limit, read := v1.MaxItems.In(c.Form, call.DefaultItems), 0
 	only, _, notAnID := parseID(c.Form["change"])
@@ -208,6 +211,13 @@ func List(c *call.Call) (*v1.History, error) {
 		}
 	}
 	return answer, nil
+}
+
+// warnTrimmed warns if the size limit has removed changes that affect the account before their retention ended.
+func warnTrimmed(c *call.Call) {
+	if coverage, err := c.Node.History.Coverage(c.Caller.Account); err == nil && coverage.Trimmed != 0 {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("The size limit history.keep_mib has cut the history short: changes up to %s are missing.", coverage.Trimmed.ISO()))
+	}
 }
 
 // buildQuery returns a query for at least the changes that pass [viewer.visibleRecords] and the filter about.

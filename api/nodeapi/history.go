@@ -24,6 +24,12 @@ type History interface {
 	Trimmed(account iam.AccountID) (iam.Index, iam.Time)
 	// Backward yields the changes of the commands before an index, newest first.
 	Backward(before iam.Index) iter.Seq2[iam.HistoryEntry, error]
+	// Whole is Backward with the entries that have only silent records.
+	Whole(before iam.Index) iter.Seq2[iam.HistoryEntry, error]
+	// DatedAfter is Whole for the entries with a later time than after. It skips damaged files.
+	DatedAfter(ctx context.Context, before iam.Index, after iam.Time) iter.Seq2[iam.HistoryEntry, error]
+	// Coverage returns what the history lacks of the changes that affect an account. That can grow during a read.
+	Coverage(account iam.AccountID) (iam.HistoryCoverage, error)
 	// Select is Backward for the changes that a query selects, and possibly others. It takes time only for these, and ends with an
 	// error when ctx is done.
 	Select(ctx context.Context, before iam.Index, q topic.Query) iter.Seq2[iam.HistoryEntry, error]

@@ -22,6 +22,8 @@ var (
 		"explain the decision for a request: `user`, `group`, `role` or `access_key_id`, and `action`, `resource`, `context`. `policies` count as attached, and `bucket_policy` replaces the stored one")}
 	ListAccess = Call[None, Access]{list("GET /v1/access", "iam:SimulatePrincipalPolicy",
 		"list who can read, write, delete, list and administer `resource`: `s3://BUCKET`, `s3://BUCKET/PREFIX/` or one object. Each entry has `reach` (`all`, `part`, `conditional`, `no`), `allowed_by`, `denied_by` or `limited_by`, and the deciding condition keys. `sources` lists everything that grants the access: the items of an access review, and the bucket policy, each with its own `access` and `places`; `grant` marks the sources that `DELETE /v1/grants` revokes. Links have the `kind` `link` and lead to `resource`; `kind=` lists only one kind. `show=direct` omits the users who have access only through groups, with their service accounts, and the principals that have only public access; groups then have their first `members` and a `member_count`; accepts `search`, which also matches the user of a service account", Resource, KindOfHolder, ShowHolders)}
+	ListPastAccess = Call[None, PastAccess]{route("GET /v1/past-access", "doorward:ReadAccountAudit",
+		"list who had access to `resource` at any moment from `since` to `until` (default now), with the [periods](review-tools.md#past-access). Each is a time or an inclusive day in UTC. The call fails if the history does not cover the period, and names the earliest time that it does. Rows of the `kind` `unknown`, and `notes`, say what the list lacks. A Deny of `iam:SimulatePrincipalPolicy` also denies the call", Resource, PastSince, UntilTime)}
 	ReviewAccess = Call[None, Review]{route("GET /v1/access-review", "iam:GetAccountAuthorizationDetails",
 		"list the policies and groups of each identity, with grant date, grantor, expiration and [last use](../review-access.md#access-reviews); `days` lists only access that expires within that many days", Marker, MaxItems, EndsWithin)}
 	ListUnusedAccess = Call[None, Unused]{list("GET /v1/unused-access", "doorward:ListUnusedAccess",
@@ -119,6 +121,35 @@ type Access struct {
 }
 
 func (p Access) Items() []Accessor { return p.Principals }
+
+// PastAccess lists the periods in which principals had access to a resource.
+type PastAccess struct {
+	Resource   string         `json:"resource"`
+	Since      string         `json:"since"`
+	Until      string         `json:"until"`
+	Principals []PastAccessor `json:"principals"`
+	Notes      []string       `json:"notes"` // about access that no row has
+}
+
+// The kinds that only a [PastAccessor] has.
+const (
+	UnknownAccess = "unknown"   // its name says what the history lacks
+	AllUsers      = "all users" // what the bucket policy grants to each user of the account
+)
+
+// PastAccessor is a period in which the name and the access of a principal did not change.
+type PastAccessor struct {
+	Kind     string           `json:"kind"` // as in [Accessor], unknown, or all users
+	Name     string           `json:"name,omitempty"`
+	ID       iam.UniqueID     `json:"id,omitempty"`       // of a group, a role, or a user other than an SSO user; a rename does not change it
+	User     string           `json:"user,omitempty"`     // of a service account or link
+	Resource string           `json:"resource,omitempty"` // of a link
+	From     string           `json:"from"`
+	To       string           `json:"to"`
+	Access   map[string]Reach `json:"access,omitempty"`  // the kinds of access that it had; absent with Through, and if unknown
+	Through  string           `json:"through,omitempty"` // the group whose rows have a user's access, or all users
+	Trusted  []string         `json:"trusted,omitempty"` // the principals of a role's trust policy, with their conditions
+}
 
 // BucketAccess is a principal's access to the buckets that match a name in its policies, such as photos-*.
 type BucketAccess struct {

@@ -175,7 +175,7 @@ func (l *Log) dropAcceptedLosses() error {
 			if err := l.keepCopy(l.segments[0].prevIndex); err != nil {
 				return err
 			}
-			if err := l.remove(0); err != nil {
+			if err := l.removeOldest(false); err != nil {
 				return err
 			}
 		}
@@ -212,7 +212,7 @@ func (l *Log) repairLocked(d Damage, parts []Part) error {
 		l.computing.begin()
 		all, _, err := wire.ReadHistory(p.Entries)
 		for i := 0; i < len(all) && err == nil; i++ {
-			if e := &all[i]; d.After < e.Index && e.Index <= d.Through && len(e.Changed) > 0 {
+			if e := &all[i]; d.After < e.Index && e.Index <= d.Through && !e.IsEmpty() {
 				b, err = used.appendEntry(b, e)
 			}
 		}
@@ -242,7 +242,7 @@ func (l *Log) repairLocked(d Damage, parts []Part) error {
 func trimsWithin(trims map[iam.AccountID]Trim, d Damage) map[iam.AccountID]Trim {
 	within := map[iam.AccountID]Trim{}
 	for account, t := range trims {
-		if t.Index > d.After {
+		if t.Index > d.After && account != startKey {
 			within[account] = Trim{min(t.Index, d.Through), min(t.Time, d.Until)}
 		}
 	}

@@ -161,6 +161,9 @@ func (w erasures) applyTo(e *iam.HistoryEntry) (changed bool) {
 	if changed {
 		e.Changed, e.Call = left, nil
 	}
+	silent := len(e.Silent)
+	e.Silent = slices.DeleteFunc(e.Silent, func(r iam.Restored) bool { return w.matchesRecord(&r.Change, r.Owner, e.Index) })
+	changed = changed || len(e.Silent) < silent
 	if e.Actor != iam.Somebody && w.matchesText(e.Actor.Account(), string(e.Actor), e.Index) {
 		e.Actor, e.Call, changed = iam.Somebody, nil, true
 	}

@@ -21,6 +21,7 @@ type index struct {
 	entries []indexed
 	hashes  []uint32
 	first   iam.Time // of the first entry
+	latest  iam.Time // of all entries
 }
 
 // indexed is where an entry ends, in the file and in the hashes.
@@ -49,6 +50,7 @@ func (x *index) add(e *iam.HistoryEntry, size int) {
 	if len(x.entries) == 0 {
 		x.first = e.Time
 	}
+	x.latest = max(x.latest, e.Time)
 	start := x.start(len(x.entries))
 	var room [16]topic.Key
 	for _, k := range topic.Append(room[:0], e) {
@@ -236,4 +238,31 @@ func (l *Log) Oldest() iam.Time {
 		}
 	}
 	return 0
+}
+
+// DatedAfter yields the entries before an index whose time is later than a given one, newest first. It reads only the files that have
+// such entries, and skips damaged files.
+func (l *Log) DatedAfter(ctx context.Context, before iam.Index, after iam.Time) iter.Seq2[iam.HistoryEntry, error] {
+	return func(yield func(iam.HistoryEntry, error) bool) {
+		for _, behind := range slices.Backward(l.listFiles()) {
+			if behind+1 >= before {
+				continue
+			}
+			s, x, err := l.openIndexed(ctx, behind)
+			s.close()
+			var all []iam.HistoryEntry
+			if err == nil && x.latest > after {
+				all, err = l.read(behind)
+			}
+			if err = l.diagnose(behind, err); err != nil && !isDamage(err) {
+				yield(iam.HistoryEntry{}, err)
+				return
+			}
+			for _, e := range slices.Backward(all) {
+				if e.Index < before && e.Time > after && !yield(e, nil) {
+					return
+				}
+			}
+		}
+	}
 }

@@ -13,6 +13,17 @@ import (
 
 // Backward yields the entries before an index, newest first. If a segment cannot be read, it yields the error and stops.
 func (l *Log) Backward(before iam.Index) iter.Seq2[iam.HistoryEntry, error] {
+	return func(yield func(iam.HistoryEntry, error) bool) {
+		for e, err := range l.Whole(before) {
+			if (err != nil || len(e.Changed) > 0) && !yield(e, err) {
+				return
+			}
+		}
+	}
+}
+
+// Whole is [Log.Backward] with the entries that have only silent records.
+func (l *Log) Whole(before iam.Index) iter.Seq2[iam.HistoryEntry, error] {
 	return l.backward(before, false)
 }
 
@@ -119,7 +130,7 @@ func (s snapshot) entries() ([]iam.HistoryEntry, error) {
 	if err != nil {
 		return nil, fmt.Errorf("history: %s: %w", s.in.Name(), err)
 	}
-	return slices.DeleteFunc(all, func(e iam.HistoryEntry) bool { return len(e.Changed) == 0 }), nil
+	return slices.DeleteFunc(all, func(e iam.HistoryEntry) bool { return e.IsEmpty() }), nil
 }
 
 func (s snapshot) isTrimmed(e iam.HistoryEntry) bool {
@@ -143,8 +154,8 @@ func (l *Log) Since(after iam.Index) (Part, error) {
 		n--
 	}
 	if n < 0 || after >= to {
-		l.mu.Unlock()
-		return Part{Behind: after, To: max(after, to)}, nil
+		defer l.mu.Unlock()
+		return Part{Behind: after, To: max(after, to), Trimmed: l.trimmed}, nil
 	}
 	if n+1 < len(l.segments) {
 		to = l.segments[n+1].prevIndex
@@ -167,12 +178,7 @@ func (l *Log) Ingest(p Part) error {
 	if err != nil {
 		return fmt.Errorf("history of another node: %w", err)
 	}
-	if _, to := l.Reach(); p.Behind > to {
-		if err := l.Reset(p.Behind); err != nil {
-			return err
-		}
-	}
-	if err := l.adoptTrimmed(p.Trimmed); err != nil {
+	if err := l.adoptGaps(p); err != nil {
 		return err
 	}
 	return l.Append(p.Behind, p.To, all)

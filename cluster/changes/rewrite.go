@@ -74,7 +74,7 @@ func (s snapshot) edit(edit func(*iam.HistoryEntry) bool) (b []byte, used usage,
 			continue
 		}
 		changed = edit(e) || changed
-		if len(e.Changed) > 0 {
+		if !e.IsEmpty() {
 			b, err = used.appendEntry(b, e)
 		}
 	}

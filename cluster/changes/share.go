@@ -35,10 +35,14 @@ func accountOf(e *iam.HistoryEntry) iam.AccountID {
 			return account
 		}
 	}
+	if len(e.Changed) == 0 && len(e.Silent) > 0 {
+		return state.AccountOf(&e.Silent[0].Change)
+	}
 	return e.Actor.Account()
 }
 
-// usage is a number of bytes for each account. A nil usage is unknown.
+// usage is a number of bytes for each account. A nil usage is unknown. That of a file has a key for each account that
+// [forEachAffected] reports, also without bytes.
 type usage map[iam.AccountID]int64
 
 // appendEntry encodes an entry and counts its bytes.
@@ -48,6 +52,7 @@ func (u usage) appendEntry(b []byte, e *iam.HistoryEntry) ([]byte, error) {
 		return b, fmt.Errorf("history: %w", err)
 	}
 	u[accountOf(e)] += int64(len(longer) - len(b))
+	forEachAffected(e, func(account iam.AccountID) { u[account] += 0 })
 	return longer, nil
 }
 
@@ -165,7 +170,13 @@ func (l *Log) chooseTrims() (files []iam.Index, err error) {
 	if excess == nil {
 		return nil, nil
 	}
-	for _, f := range slices.Clone(l.segments[:len(l.segments)-1]) {
+	var unread Trim // the end of the newest file whose entries are unknown
+	segments := slices.Clone(l.segments)
+	for i, f := range segments[:len(segments)-1] {
+		end := Trim{segments[i+1].prevIndex, iam.At(f.last)}
+		if f.damage != nil {
+			unread = end
+		}
 		n, exists := l.findLocked(f.prevIndex)
 		if !exists || !excess.overlaps(f.usage) {
 			continue
@@ -176,6 +187,12 @@ func (l *Log) chooseTrims() (files []iam.Index, err error) {
 		l.mu.Lock()
 		if platform.IsShortage(failed) { // a trim in a later file would remove this file's entries without counting them
 			return nil, failed
+		}
+		if failed != nil {
+			unread = end
+		}
+		if len(trims) > 0 && unread.Index > trims[lossKey(everyAccount)].Index { // the trims also apply to that file, after its repair
+			trims[lossKey(everyAccount)] = unread
 		}
 		files, err = append(files, f.prevIndex), errors.Join(err, failed)
 	}
@@ -190,32 +207,37 @@ func (s snapshot) chooseTrims(excess usage, trims map[iam.AccountID]Trim) error 
 	all, err := s.entries()
 	var b []byte
 	for i := 0; i < len(all) && err == nil; i++ {
-		if account := accountOf(&all[i]); excess[account] > 0 {
+		if account := accountOf(&all[i]); excess[account] > 0 || trims[account].Index == all[i].Index {
 			b, err = wire.AppendHistory(b[:0], all[i])
 			excess[account] -= int64(len(b))
 			trims[account] = Trim{all[i].Index, all[i].Time}
+			forEachAffected(&all[i], func(affected iam.AccountID) { trims[lossKey(affected)] = trims[account] })
 		}
 	}
 	return err
 }
 
-// adoptTrimmed copies the trims of another node that leave a gap in the entries which this log copies from that node.
-func (l *Log) adoptTrimmed(trims map[iam.AccountID]Trim) error {
+// adoptGaps copies the trims of another node that leave a gap in the entries which this log copies from that node. If the part
+// follows a gap, the log begins with it.
+func (l *Log) adoptGaps(p Part) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	trims = maps.Clone(trims)
+	if p.Behind > l.lastIndex {
+		return l.resetLocked(p.Behind, p.Trimmed)
+	}
+	trims := maps.Clone(p.Trimmed)
 	maps.DeleteFunc(trims, func(_ iam.AccountID, t Trim) bool { return t.Index <= l.lastIndex })
 	return l.raiseTrimmed(trims)
 }
 
-// raiseTrimmed stores the trims that are newer than the present ones, and drops those from before the log begins. The caller
-// holds the lock.
+// raiseTrimmed stores the trims that are newer than the present ones, and drops those of accounts from before the log begins. The
+// caller holds the lock.
 func (l *Log) raiseTrimmed(trims map[iam.AccountID]Trim) error {
 	all := map[iam.AccountID]Trim{}
 	begin, _ := l.rangeLocked()
 	for _, from := range []map[iam.AccountID]Trim{l.trimmed, trims} {
 		for account, t := range from {
-			if t.Index > max(all[account].Index, begin) {
+			if t.Index > all[account].Index && (t.Index > begin || isCoverageKey(account)) {
 				all[account] = t
 			}
 		}
@@ -246,6 +268,7 @@ func (l *Log) saveTrimmed(all map[iam.AccountID]Trim) error {
 		return fmt.Errorf("history: %w", err)
 	}
 	l.trimmed = all
+	l.publishNewestTrim()
 	return nil
 }
 
@@ -260,5 +283,6 @@ func (l *Log) loadTrimmed() error {
 	if err := json.Unmarshal(b, &l.trimmed); err != nil {
 		return fmt.Errorf("history: %s is damaged: %w; remove the folder %s, and the node copies the history from the other nodes", l.trimmedPath(), err, l.dir)
 	}
+	l.publishNewestTrim()
 	return nil
 }

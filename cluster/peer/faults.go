@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/cluster/changes"
+	"github.com/doorward/doorward/iam"
 )
 
 // Faults are the problems of a node's disk and files. The zero value means none, or a build that does not report them.
@@ -18,6 +19,8 @@ type Faults struct {
 	DamagedSnapshot string
 	// DamagedHistory lists the history files that are damaged or missing and have not been repaired yet, oldest first.
 	DamagedHistory []changes.Damage
+	// HistoryTrimmed is the time of the newest change that the size limit has removed from the history before its retention ended.
+	HistoryTrimmed iam.Time
 	// HistoryError is why the newest changes are not written to the history.
 	HistoryError string
 	// ForwardingFails is set if the node leads, and cannot forward the audit log. The error stays in its log, because a URL can be a secret.

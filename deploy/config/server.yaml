@@ -107,10 +107,10 @@ peer:
 #    token_file: ""
 #    authorities: ""
 
-# The change history, which is used to undo changes. Each node has a copy. The oldest
-# changes are removed beyond these limits; 0: no limit.
+# The change history, which is used to undo changes and to list past access. Each node has
+# a copy. The oldest changes are removed beyond these limits; 0: no limit.
 #history:
-#  keep_days: 30
+#  keep_days: 400
 #  keep_mib: 256
 
 # Connections to OpenID Connect providers.

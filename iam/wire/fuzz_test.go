@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/cespare/xxhash/v2"
@@ -146,6 +147,7 @@ func FuzzReadHistory(f *testing.F) {
 	entry := iam.HistoryEntry{Index: 7, Time: 1700000000000, Actor: "arn:aws:iam::000000000000:root", Call: []byte(`{"request":"r"}`)}
 	for _, n := range []int{0, 1, 9} {
 		entry.Changed = nil
+		entry.Silent = slices.Repeat([]iam.Restored{{Change: iam.Change{User: &iam.User{Name: "bob"}}, Owner: "AIDA2"}}, n/2)
 		for range n {
 			entry.Changed = append(entry.Changed, iam.Changed{
 				Was: iam.Change{User: &iam.User{Name: "alice", ID: "AIDA1"}}, Is: iam.Change{Delete: &iam.Deletion{Table: iam.TableUsers, Name: "alice"}}, Owner: "AIDA1",

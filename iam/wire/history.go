@@ -28,13 +28,20 @@ const (
 )
 
 func historyEntry(c *record.Codec, e *iam.HistoryEntry) {
-	c.Record(6, func() {
+	fields := 7
+	if c.Writes() && len(e.Silent) == 0 { // the MACs of backups cover this form, and builds below level 21 read no other
+		fields = 6
+	}
+	c.Record(fields, func() {
 		record.Number(c, &e.Index)
 		record.Number(c, &e.Command)
 		c.Time(&e.Time)
 		record.Common(c, &e.Actor)
 		c.Bytes(&e.Call)
 		record.List(c, &e.Changed, func(r *iam.Changed) { changed(c, r) })
+		if fields == 7 {
+			record.List(c, &e.Silent, func(r *iam.Restored) { restored(c, r) })
+		}
 	})
 }
 
@@ -62,12 +69,14 @@ func codeChange(c *record.Codec, v *iam.Change) {
 
 func restore(c *record.Codec, v *iam.Restore) {
 	c.Record(1, func() {
-		record.List(c, &v.Records, func(r *iam.Restored) {
-			c.Record(2, func() {
-				codeChange(c, &r.Change)
-				record.Text(c, &r.Owner)
-			})
-		})
+		record.List(c, &v.Records, func(r *iam.Restored) { restored(c, r) })
+	})
+}
+
+func restored(c *record.Codec, r *iam.Restored) {
+	c.Record(2, func() {
+		codeChange(c, &r.Change)
+		record.Text(c, &r.Owner)
 	})
 }
 
@@ -126,13 +135,10 @@ func groupCredentials(records []iam.Restored) (groups [][]iam.Restored) {
 
 // AppendHistory appends an entry of the history to b.
 func AppendHistory(b []byte, e iam.HistoryEntry) ([]byte, error) {
-	c, all := writers.Get().(*record.Codec), e.Changed
-	for first := true; first || len(all) > 0; first = false {
-		n := len(all)
-		if n > historyFew {
-			n = countPart(c, all)
-		}
-		e.Changed, all = all[:n], all[n:]
+	c, all, silent := writers.Get().(*record.Codec), e.Changed, e.Silent
+	for first := true; first || len(all)+len(silent) > 0; first = false {
+		e.Changed, all = cutPart(c, all, changed)
+		e.Silent, silent = cutPart(c, silent, restored)
 		c.Reset(c.Buf[:0])
 		historyEntry(c, &e)
 		if err := c.Err(); err != nil {
@@ -152,14 +158,18 @@ func AppendHistory(b []byte, e iam.HistoryEntry) ([]byte, error) {
 	return b, nil
 }
 
-// countPart returns the number of records that fit into one part.
-func countPart(c *record.Codec, all []iam.Changed) (n int) {
+// cutPart returns the records that fit into one part, and the others.
+func cutPart[R any](c *record.Codec, all []R, code func(*record.Codec, *R)) (part, rest []R) {
+	if len(all) <= historyFew {
+		return all, nil
+	}
+	n := 0
 	for size := 0; n < len(all) && size < historyPart; n++ {
 		c.Reset(c.Buf[:0])
-		changed(c, &all[n])
+		code(c, &all[n])
 		size += len(c.Buf)
 	}
-	return n
+	return all[:n], all[n:]
 }
 
 // DecodeHistory reads the first part of an entry and returns what follows it. The error wraps [ErrCorrupt].
@@ -194,6 +204,7 @@ func ReadHistory(b []byte) (all []iam.HistoryEntry, rest []byte, err error) {
 		}
 		if last := len(all) - 1; last >= 0 && all[last].Index == e.Index && all[last].Command == e.Command && len(e.Call) == 0 {
 			all[last].Changed = append(all[last].Changed, e.Changed...)
+			all[last].Silent = append(all[last].Silent, e.Silent...)
 			continue
 		}
 		all = append(all, e)

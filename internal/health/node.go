@@ -85,6 +85,12 @@ var (
 		Summary: "Its changes cannot be listed or undone at this node.",
 		Remedy:  "Start another node, which supplies the changes, or put the file back from a copy. To give up this file and all older history, create an empty file with the same path and the suffix .lost.",
 	})
+	HistoryTrimmed = declare(Condition{
+		Code: "history_trimmed", Component: Node, Severity: Note,
+		Title:   "The size limit has cut the history short",
+		Summary: "The accounts with the most changes cannot undo their older changes, or list who had access at that time.",
+		Remedy:  "Raise history.keep_mib on all nodes, or lower history.keep_days.",
+	})
 	HistoryUnwritable = declare(Condition{
 		Code: "history_unwritable", Component: Node, Severity: Warning,
 		Title:   "A node cannot write the history",

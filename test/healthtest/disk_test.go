@@ -12,6 +12,7 @@ import (
 
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cluster"
+	"github.com/doorward/doorward/cluster/changes"
 	"github.com/doorward/doorward/cluster/clustertest"
 	"github.com/doorward/doorward/internal/health"
 	"github.com/doorward/doorward/raft"
@@ -100,6 +101,19 @@ var diskRows = []row{{
 		return err
 	},
 	want: conditions{health.HistoryDamaged},
+}, {
+	name: "the history reaches its size limit",
+	tune: func(c *cluster.Config) {
+		c.History = changes.New(filepath.Join(c.Dir, "history"), changes.Retention{Size: 8 << 10})
+		c.History.SetFileSize(2 << 10)
+	},
+	cause: func(s *site) func() {
+		for range 40 {
+			s.must(s.change())
+		}
+		return func() {}
+	},
+	want: conditions{health.HistoryTrimmed},
 }, {
 	name: "the disk of the only node's history is full",
 	tune: func(c *cluster.Config) {

@@ -110,8 +110,8 @@ prompts for confirmation. It requires the same permissions as making the changes
 Sessions and links that have expired or were revoked are not restored. Neither are access
 keys that have since been individually deleted or disabled, or that their user has revoked.
 
-A secret that was replaced, or deleted without its user, may have leaked. It is restored as
-disabled unless you pass --enable-secrets.`,
+A secret that was replaced, deleted without its user, or deleted more than 30 days ago may have
+leaked. It is restored as disabled unless you pass --enable-secrets.`,
 		Example: `  doorward undo 4711
   doorward undo 4711 4713 --check
   doorward undo 4712 --enable-secrets`,
@@ -123,7 +123,7 @@ disabled unless you pass --enable-secrets.`,
 	}
 	cmd.Flags().BoolVar(&check, "check", false, "only show what would be done")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "skip the confirmation prompt")
-	cmd.Flags().BoolVar(&enableSecrets, "enable-secrets", false, "restore replaced and separately deleted secrets with their former status, not as disabled")
+	cmd.Flags().BoolVar(&enableSecrets, "enable-secrets", false, "restore all secrets with their former status, not as disabled")
 	return cmd
 }
 

@@ -1,0 +1,232 @@
+package inspect
+
+// This file evaluates one principal for a time in which the view does not change.
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/doorward/doorward/api/bucket"
+	"github.com/doorward/doorward/api/entity"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/authz"
+	"github.com/doorward/doorward/authz/access"
+	"github.com/doorward/doorward/authz/policy"
+	"github.com/doorward/doorward/iam"
+)
+
+// addOutsiders adds the rows that follow from the bucket's record alone.
+func (w *pastWalk) addOutsiders(from, to iam.Time) {
+	a := w.audience
+	w.rows.add(rowKey{kind: "everyone"}, w.rows.internAnswers(a.question.OfEveryone(), nil, w.isPolicyHidden()), "", from, to)
+	w.rows.add(rowKey{kind: v1.AllUsers}, w.evaluateGroup("", from), "", from, to)
+	for _, x := range listExternalAccess(w.Call, a.question, a.record) {
+		w.rows.add(rowKey{kind: x.Kind, name: x.Name}, w.rows.intern(x.Access), "", from, to)
+	}
+	_, isRecorded := w.View.Bucket(a.bucket)
+	switch {
+	case a.record.Account != w.Caller.Account:
+		w.rows.addUnknown("the bucket was not in this account", from, to)
+	case !isRecorded && from < w.erased.ofAccount:
+		w.rows.addUnknown("an erased account may have owned the bucket", from, min(to, w.erased.ofAccount))
+	}
+}
+
+func (w *pastWalk) isPolicyHidden() bool { return !bucket.SeesBucket(w.Call, w.audience.record) }
+
+// addPrincipal adds the rows of a principal, whose access can end within the time.
+func (w *pastWalk) addPrincipal(ref iam.Ref, id iam.UniqueID, from, to iam.Time) {
+	w.Now = from
+	a, x := w.audience, newAccessor(w.Call, ref)
+	r := a.relate(&x)
+	if !r.direct && !r.member && !a.bucketPolicy.General || a.isLinkElsewhere(&x) {
+		return
+	}
+	who := w.resolve(ref)
+	if who == nil {
+		return
+	}
+	key := rowKey{kind: x.Kind, name: x.Name, user: x.User, resource: x.Resource, id: id}
+	mayBeMember := x.user != nil && (!r.direct || x.user.Role != "")
+	for _, start := range listStarts(who, from, min(to, w.last)) {
+		has := w.evaluate(ref, who, start)
+		var groups []string
+		if has != nil && mayBeMember {
+			groups = w.findExplainingGroups(x.user, has, start)
+		}
+		for _, name := range groups {
+			member := key
+			member.through = name
+			w.rows.add(member, withoutStatements, "", start, to)
+		}
+		if has != nil && len(groups) == 0 {
+			w.addOwnRow(key, ref, has, start, to)
+		}
+		to = start
+	}
+}
+
+func (w *pastWalk) addOwnRow(key rowKey, ref iam.Ref, has *pastAccess, from, to iam.Time) {
+	trust := ""
+	switch ref.Kind {
+	case iam.KindRole:
+		role, _ := w.View.Role(ref.Account, ref.Name)
+		trust = describeTrust(w.Node.Document(policy.Trust, role.Trust))
+	case iam.KindGroup:
+		if g, _ := w.View.Group(ref.Account, ref.Name); g.DN != "" {
+			w.rows.addUnknown("members of "+g.DN+" who have no user", from, to)
+		}
+	}
+	w.rows.add(key, has, trust, from, to)
+}
+
+// describeTrust returns a line for each principal of a trust policy, with its conditions.
+func describeTrust(d *policy.Document) string {
+	var lines []string
+	for _, st := range d.Statements {
+		prefix, conditions := "", []string{""}
+		if st.Effect == policy.Deny {
+			prefix = "not "
+		}
+		if st.Principals.Not {
+			prefix += "anyone but "
+		}
+		for _, c := range st.Conditions {
+			text := "if " + c.Key.Value + " " + c.Operator.String()
+			for _, v := range c.Values {
+				text += " " + v.Value
+			}
+			conditions = append(conditions, text)
+		}
+		for _, p := range st.Principals.List {
+			lines = append(lines, strings.ReplaceAll(prefix+p.Value+strings.Join(conditions, " "), "\n", " "))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// resolve returns an identity with its policies for the bucket, which still have their expirations. It is nil if there is none.
+func (w *pastWalk) resolve(ref iam.Ref) *authz.Identity {
+	a := w.audience
+	if ref.Kind == iam.KindGroup {
+		holder := entity.Holder{Ref: ref} // without a name, it has no policies
+		if g, ok := w.View.Group(ref.Account, ref.Name); ok {
+			holder = entity.OfGroup(g)
+		}
+		who := groupIdentity(w.Call, holder)
+		who.Policies.Identity = entity.PoliciesOfGroup(w.Call, holder)
+		return a.scopes.narrow(who, a.bucket)
+	}
+	who, ok := authz.ResolveRef(w.View, ref)
+	if !ok {
+		return nil
+	}
+	who = a.scopes.narrow(who, a.bucket)
+	isOwnSession := func(arn iam.ARN) bool { return strings.HasPrefix(arn.Resource(), "assumed-role/"+who.Role.Name+"/") }
+	if who.User != nil && who.Role != nil && slices.ContainsFunc(a.bucketPolicy.Sessions, isOwnSession) {
+		// The history lacks the names of an SSO user's sessions, so the user stands for all sessions, as a role does.
+		who.Principal.ARN, who.User, who.ServiceAccount = "", nil, nil
+	}
+	return who
+}
+
+// listStarts returns from, and the later times up to last at which an identity or one of its policies expires, in descending order.
+func listStarts(who *authz.Identity, from, last iam.Time) []iam.Time {
+	starts := []iam.Time{from}
+	add := func(t iam.Time) {
+		if from < t && t <= last {
+			starts = append(starts, t)
+		}
+	}
+	add(who.Expires)
+	policies := who.Policies.Identity
+	if who.Policies.Parent != nil {
+		policies = slices.Concat(policies, *who.Policies.Parent)
+	}
+	for _, p := range policies {
+		attached, document := policy.CutUntil(p.Document)
+		for _, text := range []string{attached, policy.Ends(document)} {
+			if text == "" {
+				continue
+			}
+			if t, err := time.Parse(time.RFC3339, text); err == nil {
+				add(iam.At(t))
+			}
+		}
+	}
+	slices.Sort(starts)
+	slices.Reverse(starts)
+	return slices.Compact(starts)
+}
+
+// evaluate returns the access of an identity at a time, or nil if it has none.
+func (w *pastWalk) evaluate(ref iam.Ref, who *authz.Identity, at iam.Time) *pastAccess {
+	if who.Refused(at) != authz.NoFault {
+		return nil
+	}
+	var expiring authz.PolicySet
+	if ref.Kind != iam.KindServiceAccount {
+		expiring = who.Policies.Identity
+	}
+	return w.rows.internAnswers(evaluateQuestion(w.audience.question, ref, who.At(at)), expiring, w.isPolicyHidden())
+}
+
+type groupAt struct {
+	name string
+	at   iam.Time
+}
+
+// evaluateGroup returns the access of a group's members. Without a name, it is that of a user who has no policies.
+func (w *pastWalk) evaluateGroup(name string, at iam.Time) *pastAccess {
+	has, isKnown := w.groupAccess[groupAt{name, at}]
+	if !isKnown {
+		ref := iam.Ref{Account: w.Caller.Account, Kind: iam.KindGroup, Name: name}
+		has = w.evaluate(ref, w.resolve(ref), at)
+		w.groupAccess[groupAt{name, at}] = has
+	}
+	return has
+}
+
+// findExplainingGroups returns the groups whose rows have exactly a user's access, or [v1.AllUsers]. It returns nil if the user's
+// access differs, for example because of a Deny or a permissions boundary.
+func (w *pastWalk) findExplainingGroups(u *iam.User, has *pastAccess, at iam.Time) (names []string) {
+	general := w.evaluateGroup("", at)
+	var granted []*pastAccess
+	for _, name := range u.MemberOf() {
+		expires := iam.ExpiresOf(u.GroupsUntil, name)
+		if !w.audience.groupRelevance(name).allows || expires != 0 && expires.ISO() <= at.ISO() { // policies expire by the second
+			continue
+		}
+		if g := w.evaluateGroup(name, at); g != nil && g != general {
+			names, granted = append(names, name), append(granted, g)
+		}
+	}
+	if len(names) == 0 && general != nil {
+		names, granted = []string{v1.AllUsers}, []*pastAccess{general}
+	}
+	for kind := range access.Kinds {
+		if !isExplained(kind, &has.byKind[kind], granted) {
+			return nil
+		}
+	}
+	return names
+}
+
+// isExplained reports whether one kind of a user's access is that of one of the groups, and no other group has more.
+func isExplained(kind access.Kind, own *v1.Reach, groups []*pastAccess) bool {
+	isFound := own.Reach == ""
+	for _, g := range groups {
+		r := &g.byKind[kind]
+		if r.Reach != "" && own.Reach == "" || r.Reach == access.All.String() && own.Reach != r.Reach {
+			return false
+		}
+		isFound = isFound || r.Reach == own.Reach && r.Partial == own.Partial && r.LimitedBy == own.LimitedBy &&
+			isSameStatement(r.AllowedBy, own.AllowedBy) && isSameStatement(r.DeniedBy, own.DeniedBy) && slices.Equal(r.Conditions, own.Conditions)
+	}
+	return isFound
+}
+
+func isSameStatement(a, b *authz.StatementName) bool {
+	return a == b || a != nil && b != nil && *a == *b
+}

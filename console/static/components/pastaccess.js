@@ -1,0 +1,97 @@
+// The principals that had access to a bucket, a folder or a file in a past period.
+
+import { may, v1 } from "../api.js";
+import { marks, reaches, ways } from "../reach.js";
+import { csvOf, save, table } from "../table.js";
+import { button, element, note, number, when } from "../view.js";
+
+/**
+ * @typedef {{policy: string, index: number}} Statement
+ * @typedef {{reach: string, conditions?: string[], allowed_by?: Statement, denied_by?: Statement}} Reach
+ * @typedef {object} Row
+ * @property {string} kind
+ * @property {string} [name]
+ * @property {string} [user]
+ * @property {string} [through]
+ * @property {string[]} [trusted]
+ * @property {string} from
+ * @property {string} to
+ * @property {Record<string, Reach>} [access]
+ */
+
+const mostShown = 500; // rows; the export has all
+const kinds = ["read", "write", "delete", "list", "administer"];
+
+/** Reports whether the caller can list past access. */
+export const maySeePast = () => may("doorward:ReadAccountAudit");
+
+/**
+ * Returns the fields for a period, which is not set until it has a first day.
+ * @param {() => void} onchange
+ */
+export function periodFields(onchange) {
+  const since = element("input", { type: "date", "aria-label": "First day (UTC)", max: "9999-12-31", onchange });
+  const until = element("input", { type: "date", "aria-label": "Last day (UTC)", max: "9999-12-31", onchange });
+  const fields = element("span", { class: "buttons" },
+    element("label", { class: "note" }, "From ", since), element("label", { class: "note" }, "to ", until));
+  const read = () => since.value ? { since: since.value, ...(until.value && { until: until.value }) } : undefined;
+  return { fields, read };
+}
+
+/** @param {Statement} statement */
+const nameStatement = ({ policy, index }) => `${policy.split("/").pop()} ${index + 1}`;
+
+/** @param {Row} row */
+function describe({ kind, user, through, trusted, access = {} }) {
+  if (kind === "unknown") return "The history cannot show this access.";
+  if (through) return through === "all users" ? "As all users" : `As group ${through}`;
+  const all = Object.values(access);
+  const allows = all.flatMap(({ allowed_by: by }) => by ? [nameStatement(by)] : []);
+  const denies = all.flatMap(({ denied_by: by }) => by ? [`${nameStatement(by)} denies`] : []);
+  return [...new Set([...allows, ...denies]), user && `of user ${user}`, trusted && `trusts ${trusted.join("; ")}`]
+    .filter(Boolean).join(", ");
+}
+
+/**
+ * @param {Row} row
+ * @param {string} kind
+ */
+function exportReach({ kind: principal, through, access = {} }, kind) {
+  if (principal === "unknown") return "unknown";
+  if (through) return `as ${through}`;
+  if (!reaches(access, kind)) return "no";
+  const { reach, conditions, allowed_by: by } = access[kind];
+  return reach + (conditions ? ` if ${conditions.join(", ")}` : "") + (by ? `: ${nameStatement(by)}` : "");
+}
+
+/**
+ * Returns the content of a section with the access in a period.
+ * @param {string} place a bucket, with a folder or a file
+ * @param {{since: string, until?: string}} period
+ */
+export async function pastAccess(place, period) {
+  /** @type {{principals: Row[], notes: string[]}} */
+  const { principals, notes } = await v1("GET", ["past-access"], {
+    parameters: { resource: `s3://${place}`, ...period },
+  });
+  const cells = (/** @type {Row} */ row) => [
+    [element("strong", {}, row.name || row.kind), row.name && element("div", { class: "note" }, row.kind)],
+    when(row.from), when(row.to),
+    ...(row.access ? marks(row.access, place) : Object.keys(ways).map(() => row.through ? "As source" : "Unknown")),
+    describe(row),
+  ];
+  const download = () => {
+    const lines = principals.map((row) =>
+      [row.kind, row.name || "", row.from, row.to, ...kinds.map((kind) => exportReach(row, kind)), describe(row)]);
+    const titles = ["kind", "name", "from", "to", ...kinds, "details"].map((title) => title.toUpperCase());
+    const noted = notes.map((text) => ["note", ...titles.slice(2).map(() => ""), text]);
+    save(`access-${place.split("/")[0]}-${period.since}.csv`, csvOf(titles, [...lines, ...noted]));
+  };
+  return [
+    principals.length > mostShown && element("p", { class: "warning" },
+      `Only ${number(mostShown)} of ${number(principals.length)} rows are shown. The export contains all rows.`),
+    table(["Principal", "From", "To", ...Object.values(ways), "Source"], principals.slice(0, mostShown), cells),
+    notes.map((text) => note(text)),
+    element("div", { class: "buttons" }, button("Export", download)),
+  ];
+}
