@@ -72,7 +72,7 @@ func TestPastAccessHasThePeriodsOfMembersAndRoles(t *testing.T) {
 	w.must(w.root, "AddUserToGroup", "GroupName", "staff", "UserName", "ann", "Expires", "2026-11-28T12:00:00Z")
 	w.pass(2 * oneDay)
 	const secure = " if aws:SecureTransport Bool true read:all"
-	w.wantPast(w.root, worldBegan+"&until=2030-01-01&search=nobody",
+	w.wantPast(w.root, worldBegan+"&until=2030-01-01",
 		"group staff 24-25 read:all", "group staff 25-29 read:all write:all",
 		"role job 24-25 arn:aws:iam::000000000000:user/ann"+secure, "role job 25-29 arn:aws:iam::000000000000:user/bob"+secure,
 		"user ann 24-26 staff", "user ann 27-28 staff", "user bob 24-25 staff", "user bob 25-29 read:all")

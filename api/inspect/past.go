@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/policy"
@@ -61,7 +60,7 @@ func ListPastAccess(c *call.Call) (*v1.PastAccess, error) {
 		answer.Notes = append(answer.Notes, earlierLevelNote)
 	}
 	defer c.RenewTimeout()()
-	answer.Principals = w.rows.describe(c, entity.BucketOf(present.resource))
+	answer.Principals = w.rows.describe(c, present.bucket)
 	return answer, nil
 }
 
@@ -81,7 +80,6 @@ func pinHistory(c *call.Call) (_ *call.Call, err error) {
 		return nil, iam.Errorf(form.NotFound, "This node has no change history.")
 	}
 	inner := *c
-	inner.Form = form.Values{} // no filter of other lists applies
 	if inner.View, err = c.Node.Store.Consistent(c.Context); err != nil {
 		return nil, call.Unavailable(err)
 	}

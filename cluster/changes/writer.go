@@ -61,7 +61,7 @@ func (w *Writer) Record(applied []fsm.Applied) {
 		b.to = applied[i].Index
 		for _, e := range applied[i].History {
 			b.entries = append(b.entries, e)
-			b.records += len(e.Changed)
+			b.records += len(e.Changed) + len(e.Silent)
 		}
 	}
 	_ = w.flushLocked() // see [Writer.Err]

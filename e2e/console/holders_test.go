@@ -2,6 +2,7 @@ package console
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -70,5 +71,33 @@ func TestAccessShowsSessionsOutsidersAndExcludedBuckets(t *testing.T) {
 		for _, text := range texts {
 			b.run(`await patiently("text", () => top().innerText.includes(%s))`, text)
 		}
+	}
+}
+
+func TestTheAccessTabListsAPastPeriod(t *testing.T) {
+	tier.Long(t, tier.Console)
+	s := start(t)
+	s.doorward(t, "user", "create", "zoe", "--policy", "readonly")
+	b := open(t, s.Endpoint+"/console/#/roles")
+	b.signIn(s.AccessKeyID, s.SecretAccessKey)
+	b.run(`await quiet()`)
+	b.visit("#/buckets/photos/access")
+	b.run(`await patiently("text", () => top().innerText.includes("Export"))`)
+	s.doorward(t, "user", "delete", "zoe", "--cascade")
+	enter := func(day, want string) string {
+		t.Helper()
+		return b.run(`const field = document.querySelector("[aria-label='First day (UTC)']");
+			field.value = %s;
+			field.dispatchEvent(new Event("change"));
+			await patiently("text", () => top().innerText.includes(%s));
+			return top().innerText`, day, want).(string)
+	}
+	earliest := regexp.MustCompile(`answered is (\S+Z)`).FindStringSubmatch(enter("2020-03-01", "The earliest time"))
+	b.run(`document.querySelector("[aria-label='First day (UTC)']").type = "text"`) // no whole day of this store can be answered
+	if text := enter(earliest[1], "No list has members"); !strings.Contains(text, "zoe") || !strings.Contains(text, "readonly 1") {
+		t.Errorf("the deleted user is missing: %s", text)
+	}
+	if file := b.exported(); !strings.Contains(file, `"user","zoe"`) || !strings.Contains(file, `"note",`) {
+		t.Errorf("the export: %s", file)
 	}
 }

@@ -48,7 +48,7 @@ func newChronicle(n *tenant, seed uint64) *chronicle {
 }
 
 func (c *chronicle) oneOf(all ...string) string { return all[c.random.IntN(len(all))] }
-func (c *chronicle) anyUser() string            { return c.oneOf("u1", "u2", "u3", "scim") }
+func (c *chronicle) anyUser() string            { return c.oneOf("u1", "u2", "u3", "sam") }
 func (c *chronicle) anyGroup() string           { return c.oneOf("p", "q", "p", "q", "r") }
 func (c *chronicle) bucket() string             { return "bucket-" + string(c.id) }
 
@@ -157,13 +157,13 @@ func (c *chronicle) deleteUser() response {
 
 // addFederation adds the steps of SSO, SCIM and LDAP users, whose changes are partly silent.
 func (c *chronicle) addFederation(m *mapped, d *directory) {
-	lea, provisioned := "lea"+string(c.id), c.provision("scim", "none")
+	lea, provisioned := "lea"+string(c.id), "/Users/"+c.scim("POST /Users", `{"userName":"sam"}`).text("id")
 	d.connect(c.tenant, slapdtest.LookupPassword)
 	d.addUser(lea)
 	d.addGroup(c.tenant, "a"+lea, allow("", "s3:PutObject"), lea)
 	d.addGroup(c.tenant, "b"+lea, allow("", "s3:GetObject"))
 	signIn := func() response {
-		claims := groupsClaim(c.oneOf("readers", "readers", "others"), c.oneOf("readers", "blocked", "p")) + `,"preferred_username":` + c.oneOf(`"scim"`, `"x"`)
+		claims := groupsClaim(c.oneOf("readers", "readers", "others"), c.oneOf("readers", "blocked", "p")) + `,"preferred_username":` + c.oneOf(`"sam"`, `"x"`)
 		m.pass(time.Second)
 		r := m.present("sso", m.p.tokenOf(m.tenant, c.oneOf("ann", "bob"), claims))
 		if session := r.credential(); session.secret != "" && c.random.IntN(3) == 0 {
@@ -179,7 +179,7 @@ func (c *chronicle) addFederation(m *mapped, d *directory) {
 		return c.addServiceAccount(c.tryLogin(lea).credential(), "{}")
 	}
 	c.steps = append(c.steps, signIn, signIn, signIn, signIn, remap, remap, changeEntry, changeEntry,
-		func() response { return c.do("AddUserToGroup", "UserName", "scim", "GroupName", "blocked") },
+		func() response { return c.do("AddUserToGroup", "UserName", "sam", "GroupName", "blocked") },
 		func() response {
 			m.patch(provisioned, `"active":`+c.oneOf("true", "true", "false"))
 			return response{}
@@ -294,12 +294,8 @@ func TestPastAccessIsWhatAccessHasListed(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	p, d := s.startProvider(), s.startDirectory()
-	seeds := uint64(3)
-	if tier.IsSelected(t, tier.Random) {
-		seeds = 30
-	}
 	var all []*chronicle
-	for seed := range seeds {
+	for seed := range uint64(tier.Rounds(t, 3, 30)) {
 		m := newMapped(s, p)
 		all = append(all, newChronicle(m.tenant, seed))
 		all[seed].addFederation(m, d)
@@ -338,6 +334,7 @@ func TestAnErasureFindsAnSSOUserInSilentRecords(t *testing.T) {
 		}
 		return silent, all + silent
 	}
+	m.wantError(m.tryV1(m.admin, "POST /v1/history/forget", fmt.Sprintf(`{"of":"user/%s"}`, ann.Name)), "still exists")
 	m.v1(m.admin, "DELETE /v1/users/"+ann.Name+"?cascade=true", "")
 	if silent, _ := count(); silent == 0 {
 		t.Fatal("the history has no silent record")

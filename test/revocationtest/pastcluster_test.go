@@ -37,15 +37,15 @@ func (s *site) use(w *clustertest.World, n *clustertest.Node, skew time.Duration
 	s.check(err)
 }
 
-// startChronicle runs a test in virtual time, with a cluster that takes snapshots early.
-func startChronicle(t *testing.T, nodes int, test func(*clustertest.World, *chronicle)) {
+// startChronicle runs a test in virtual time, with one node that takes snapshots early.
+func startChronicle(t *testing.T, test func(*clustertest.World, *chronicle)) {
 	tier.CI(t)
 	if race.Enabled {
 		t.Skip("the race detector needs one thread for virtual time: see package clustertest")
 	}
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		w := clustertest.New(t, nodes, func(c *cluster.Config) {
+		w := clustertest.New(t, 1, func(c *cluster.Config) {
 			clustertest.ShortLogs(c)
 			clustertest.WithHistory(c)
 		})
@@ -73,10 +73,11 @@ func (c *chronicle) wantEarliest(at time.Time, reason string) time.Time {
 }
 
 func TestPastAccessOnThreeNodes(t *testing.T) {
-	startChronicle(t, 2, func(w *clustertest.World, c *chronicle) {
+	startChronicle(t, func(w *clustertest.World, c *chronicle) {
 		c.play(40)
 		c.awaitClock()
 		w.Leader().AwaitSnapshot()
+		w.Join(w.Add())
 		late := w.Add()
 		w.Join(late)
 		w.AwaitVoters(3)
@@ -134,7 +135,7 @@ func TestPastAccessOnThreeNodes(t *testing.T) {
 }
 
 func TestARestoredDataDirectoryGivesAnUnknownRow(t *testing.T) {
-	startChronicle(t, 1, func(w *clustertest.World, c *chronicle) {
+	startChronicle(t, func(w *clustertest.World, c *chronicle) {
 		n, copied := w.Node(0), filepath.Join(c.t.TempDir(), "copy")
 		dir := n.Config().Dir
 		early := c.now()
