@@ -13,8 +13,11 @@ import (
 	"github.com/doorward/doorward/iam/wire"
 )
 
-// maxPastDuration is the longest time that one list of past access can take, because all others wait for it.
-const maxPastDuration = time.Minute
+// The limits of one list of past access, for which all others wait.
+const (
+	maxPastEvaluations = 3_000_000 // of a principal
+	maxPastDuration    = 3 * time.Minute
+)
 
 var errTooManyChanges = iam.Errorf(iam.LimitExceeded, "The period has too many changes for one call. Choose a shorter period, or a folder to which fewer principals had access.")
 

@@ -172,20 +172,25 @@ func (w *pastWalk) evaluate(ref iam.Ref, who *authz.Identity, at iam.Time) *past
 	return w.rows.internAnswers(evaluateQuestion(w.audience.question, ref, who.At(at)), expiring, w.isPolicyHidden())
 }
 
-type groupAt struct {
-	name string
-	at   iam.Time
+// groupAccess is the access of a group from one time to another, between which none of its policies expires.
+type groupAccess struct {
+	has      *pastAccess
+	from, to iam.Time
 }
 
 // evaluateGroup returns the access of a group's members. Without a name, it is that of a user who has no policies.
 func (w *pastWalk) evaluateGroup(name string, at iam.Time) *pastAccess {
-	has, isKnown := w.groupAccess[groupAt{name, at}]
-	if !isKnown {
-		ref := iam.Ref{Account: w.Caller.Account, Kind: iam.KindGroup, Name: name}
-		has = w.evaluate(ref, w.resolve(ref), at)
-		w.groupAccess[groupAt{name, at}] = has
+	if g, isKnown := w.groups[name]; isKnown && g.from <= at && at <= g.to {
+		return g.has
 	}
-	return has
+	ref := iam.Ref{Account: w.Caller.Account, Kind: iam.KindGroup, Name: name}
+	who := w.resolve(ref)
+	g := groupAccess{has: w.evaluate(ref, who, at), from: listStarts(who, w.since, at)[0], to: w.last}
+	if later := listStarts(who, at, w.last); len(later) > 1 {
+		g.to = later[len(later)-2] - 1
+	}
+	w.groups[name] = g
+	return g.has
 }
 
 // findExplainingGroups returns the groups whose rows have exactly a user's access, or [v1.AllUsers]. It returns nil if the user's

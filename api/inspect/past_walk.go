@@ -29,8 +29,9 @@ type pastWalk struct {
 	undone     []iam.Time                // of the changes, descending
 	erased     erasures
 
-	groupAccess map[groupAt]*pastAccess // in the view
+	groups      map[string]groupAccess // in the view
 	rows        pastRows
+	evaluations int
 }
 
 type records map[authz.Record]bool
@@ -58,7 +59,7 @@ func recordOf(ref iam.Ref) authz.Record {
 func newPastWalk(c call.Call, present *audience, p period) *pastWalk {
 	return &pastWalk{
 		Call: &c, period: p, builder: c.View.Edit(), audience: present, open: map[authz.Record]iam.Time{},
-		dependents: map[authz.Record]records{}, groupAccess: map[groupAt]*pastAccess{}, rows: newPastRows(),
+		dependents: map[authz.Record]records{}, groups: map[string]groupAccess{}, rows: newPastRows(),
 	}
 }
 
@@ -142,8 +143,10 @@ func (w *pastWalk) apply(changes []iam.Change) {
 	}
 	w.builder.Add(changes)
 	w.View = w.builder.Peek()
-	clear(w.groupAccess)
-	clear(w.audience.groups)
+	if slices.ContainsFunc(changes, func(c iam.Change) bool { return c.Table() != iam.TableUsers }) {
+		clear(w.groups)
+		clear(w.audience.groups)
+	}
 }
 
 func (w *pastWalk) renewAudience() error {
@@ -304,7 +307,8 @@ func (w *pastWalk) close(key authz.Record, from iam.Time) error {
 	} else if ref, id, exists := w.findPrincipal(key); exists {
 		w.addPrincipal(ref, id, from, to)
 	}
-	if len(w.rows.all) > maxPastRows {
+	w.evaluations++
+	if w.evaluations > maxPastEvaluations || len(w.rows.all) > maxPastRows {
 		return errTooManyChanges
 	}
 	return w.Context.Err()

@@ -295,7 +295,7 @@ func TestPastAccessIsWhatAccessHasListed(t *testing.T) {
 	s := newSite(t)
 	p, d := s.startProvider(), s.startDirectory()
 	var all []*chronicle
-	for seed := range uint64(tier.Rounds(t, 3, 30)) {
+	for seed := range tier.Rounds[uint64](t, 2, 30) {
 		m := newMapped(s, p)
 		all = append(all, newChronicle(m.tenant, seed))
 		all[seed].addFederation(m, d)

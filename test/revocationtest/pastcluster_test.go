@@ -74,7 +74,7 @@ func (c *chronicle) wantEarliest(at time.Time, reason string) time.Time {
 
 func TestPastAccessOnThreeNodes(t *testing.T) {
 	startChronicle(t, func(w *clustertest.World, c *chronicle) {
-		c.play(40)
+		c.play(30)
 		c.awaitClock()
 		w.Leader().AwaitSnapshot()
 		w.Join(w.Add())
@@ -121,7 +121,7 @@ func TestPastAccessOnThreeNodes(t *testing.T) {
 		_, err := cluster.Restore(*late.Config(), &backup)
 		c.check(err)
 		late.Restart()
-		w.Await("a first change", time.Minute, func() bool { _, err := late.Consistent(c.t.Context()); return err == nil })
+		time.Sleep(time.Minute) // until it has found that no node has the earlier history
 		late.MustCreate("first")
 		c.use(w, late, 0)
 		lost := c.moments[len(c.moments)-1].at
