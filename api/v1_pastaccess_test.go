@@ -108,7 +108,7 @@ func TestPastAccessNotesAnEarlierLevel(t *testing.T) {
 	w.pass(oneDay)
 	w.putOldRecords(iam.Change{Level: &iam.Level{Number: wire.FeatureLevel + 1}})
 	former := iam.Restored{Change: iam.Change{Level: &iam.Level{Number: wire.FeatureLevel}}}
-	w.store.past = append(w.store.past, iam.HistoryEntry{Index: w.store.index, Command: 1, Time: iam.At(w.now()), Silent: []iam.Restored{former}})
+	w.store.silent = append(w.store.silent, iam.HistoryEntry{Index: w.store.index, Command: 1, Time: iam.At(w.now()), Silent: []iam.Restored{former}})
 	for since, notes := range map[string]int{worldBegan: 2, "2026-11-25T12:00:00Z": 1} {
 		if got := getAs[v1.PastAccess](w, pastPhotos+since).Notes; len(got) != notes {
 			t.Errorf("since %s: %q", since, got)

@@ -58,6 +58,8 @@ type memory struct {
 	records *audit.Store
 	// past is the history.
 	past []iam.HistoryEntry
+	// silent has the entries of the history that no list shows.
+	silent []iam.HistoryEntry
 	// trimmed is the last entry that the history lost of each account.
 	trimmed map[iam.AccountID]iam.HistoryEntry
 	// confirmed counts the views that a majority was asked for.
@@ -124,7 +126,13 @@ func (m *memory) Propose(_ context.Context, e iam.Envelope) (iam.Result, error) 
 	for _, alarm := range applied[0].Alarms {
 		return iam.Result{}, alarm
 	}
-	m.past = append(m.past, applied[0].History...)
+	for _, e := range applied[0].History {
+		if len(e.Changed) > 0 {
+			m.past = append(m.past, e)
+		} else {
+			m.silent = append(m.silent, e)
+		}
+	}
 	if m.records != nil {
 		if err := m.records.Put(applied[0].Records); err != nil {
 			return iam.Result{}, err
@@ -144,24 +152,27 @@ func (m *memory) Coverage(account iam.AccountID) (iam.HistoryCoverage, error) {
 }
 
 func (m *memory) Backward(before iam.Index) iter.Seq2[iam.HistoryEntry, error] {
-	return m.filter(before, func(e *iam.HistoryEntry) bool { return len(e.Changed) > 0 })
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return yieldBackward(m.past, before)
 }
 
 func (m *memory) Whole(before iam.Index) iter.Seq2[iam.HistoryEntry, error] {
-	return m.filter(before, func(*iam.HistoryEntry) bool { return true })
+	return m.DatedAfter(context.Background(), before, -1)
 }
 
 func (m *memory) DatedAfter(_ context.Context, before iam.Index, after iam.Time) iter.Seq2[iam.HistoryEntry, error] {
-	return m.filter(before, func(e *iam.HistoryEntry) bool { return e.Time > after })
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	all := slices.DeleteFunc(slices.Concat(m.past, m.silent), func(e iam.HistoryEntry) bool { return e.Time <= after })
+	slices.SortStableFunc(all, func(a, b iam.HistoryEntry) int { return int(a.Index) - int(b.Index) })
+	return yieldBackward(all, before)
 }
 
-func (m *memory) filter(before iam.Index, selects func(*iam.HistoryEntry) bool) iter.Seq2[iam.HistoryEntry, error] {
-	m.mu.Lock()
-	past := m.past
-	m.mu.Unlock()
+func yieldBackward(past []iam.HistoryEntry, before iam.Index) iter.Seq2[iam.HistoryEntry, error] {
 	return func(yield func(iam.HistoryEntry, error) bool) {
 		for _, e := range slices.Backward(past) {
-			if e.Index < before && selects(&e) && !yield(e, nil) {
+			if e.Index < before && !yield(e, nil) {
 				return
 			}
 		}
