@@ -6,7 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
+	"github.com/doorward/doorward/cluster/changes"
 	"github.com/doorward/doorward/internal/durable"
 )
 
@@ -14,7 +16,7 @@ import (
 // the restore otherwise, because all its state is in that directory.
 const restoredMarker = "restored"
 
-// beginRestore looks for the marker, before the node starts.
+// beginRestore looks for the marker, and records the gap of the history before the node starts.
 func (p *parts) beginRestore() error {
 	marker, err := os.Stat(filepath.Join(p.Dir, restoredMarker))
 	if errors.Is(err, fs.ErrNotExist) || err == nil && marker.IsDir() {
@@ -23,7 +25,7 @@ func (p *parts) beginRestore() error {
 		return err
 	}
 	p.restored = marker
-	return nil
+	return changes.RecordRestore(filepath.Join(p.Dir, "history"), time.Now())
 }
 
 // finishRestore records the gap of the access log. It removes the marker last, so the next start repeats an interrupted attempt.
