@@ -169,7 +169,38 @@ func (w *pastWalk) evaluate(ref iam.Ref, who *authz.Identity, at iam.Time) *past
 	if ref.Kind != iam.KindServiceAccount {
 		expiring = who.Policies.Identity
 	}
-	return w.rows.internAnswers(evaluateQuestion(w.audience.question, ref, who.At(at)), expiring, w.isPolicyHidden())
+	then := who.At(at)
+	class, hasClass := w.findClass(who, then)
+	has, isKnown := w.classes[string(class)]
+	if hasClass && isKnown {
+		return has
+	}
+	has = w.rows.internAnswers(evaluateQuestion(w.audience.question, ref, then), expiring, w.isPolicyHidden())
+	if hasClass && len(w.classes) < maxPastClasses {
+		w.classes[string(class)] = has
+	}
+	return has
+}
+
+// maxPastClasses bounds the memory if each user has other policies.
+const maxPastClasses = 1000
+
+// findClass returns a key that is equal for local users whom no relevant policy tells apart. then is the identity at some time. The key
+// is valid until the next call.
+func (w *pastWalk) findClass(who, then *authz.Identity) (key []byte, hasClass bool) {
+	a, u := w.audience, who.User
+	isLocal := u != nil && who.ServiceAccount == nil && who.Role == nil && u.Role == "" && u.DN == ""
+	if !isLocal || !a.uniform || a.named[who.Principal.ARN] || u.Boundary != "" || len(u.DenyGroups)+len(u.DenyUsers) > 0 {
+		return nil, false
+	}
+	w.class = w.class[:0]
+	for i, p := range who.Policies.Identity {
+		if !a.scopes.of(p.Document).Uniform {
+			return nil, false
+		}
+		w.class = appendTexts(w.class, p.Name, p.Document, then.Policies.Identity[i].Document)
+	}
+	return w.class, true
 }
 
 // groupAccess is the access of a group from one time to another, between which none of its policies expires.

@@ -30,6 +30,8 @@ type pastWalk struct {
 	erased     erasures
 
 	groups      map[string]groupAccess // in the view
+	classes     map[string]*pastAccess // for the audience; see findClass
+	class       []byte
 	rows        pastRows
 	evaluations int
 }
@@ -157,6 +159,7 @@ func (w *pastWalk) renewAudience() error {
 	a.hidden = func(iam.Ref) bool { return false }
 	a.scopes = w.audience.scopes
 	w.audience = a
+	w.classes = map[string]*pastAccess{}
 	return nil
 }
 
