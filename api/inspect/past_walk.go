@@ -5,6 +5,7 @@ package inspect
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"path"
 	"reflect"
@@ -82,10 +83,8 @@ func (w *pastWalk) undo(e *iam.HistoryEntry, at iam.Time) error {
 	if affectsAll {
 		closing = maps.Keys(w.open)
 	}
-	for key := range closing {
-		if err := w.close(key, at); err != nil {
-			return err
-		}
+	if err := w.closeAll(closing, at); err != nil {
+		return err
 	}
 	w.apply(former)
 	for key := range affected {
@@ -102,8 +101,13 @@ func (w *pastWalk) finish() error {
 	if err := w.begin(); err != nil {
 		return err
 	}
-	for key := range w.open {
-		if err := w.close(key, w.since); err != nil {
+	return w.closeAll(maps.Keys(w.open), w.since)
+}
+
+// closeAll follows the order of the view, in which neighbors share the processor's cache.
+func (w *pastWalk) closeAll(keys iter.Seq[authz.Record], from iam.Time) error {
+	for _, key := range slices.SortedFunc(keys, func(a, b authz.Record) int { return cmp.Compare(a.Name, b.Name) }) {
+		if err := w.close(key, from); err != nil {
 			return err
 		}
 	}
