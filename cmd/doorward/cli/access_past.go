@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -60,7 +61,7 @@ func (a *app) listPastAccess(ctx context.Context, c *client.Client, resource str
 }
 
 func pastAccessCells(row *v1.PastAccessor) []string {
-	cells, details := accessCells(row.Access), ""
+	cells, details := accessCells(withoutExpirations(row.Access)), ""
 	switch {
 	case row.Kind == v1.UnknownAccess:
 		cells = slices.Repeat([]string{v1.UnknownAccess}, len(cells))
@@ -75,4 +76,17 @@ func pastAccessCells(row *v1.PastAccessor) []string {
 		details = strings.TrimSpace("of user " + row.User + " " + row.Resource)
 	}
 	return slices.Concat([]string{row.Kind, row.Name, toSecond(row.From), toSecond(row.To)}, cells, []string{details})
+}
+
+// withoutExpirations keeps a cell from calling a grant expired that was valid in the period of its row.
+func withoutExpirations(access map[string]v1.Reach) map[string]v1.Reach {
+	shown := maps.Clone(access)
+	for kind, r := range access {
+		if r.Expires != "" && slices.Equal(r.Conditions, []string{"aws:CurrentTime"}) && r.Reach == "conditional" {
+			r.Reach = "temporary"
+		}
+		r.Expires = ""
+		shown[kind] = r
+	}
+	return shown
 }

@@ -3,7 +3,7 @@
 import { may, v1 } from "../api.js";
 import { marks, reaches, ways } from "../reach.js";
 import { csvOf, save, table } from "../table.js";
-import { button, element, note, number, when } from "../view.js";
+import { button, element, note, number } from "../view.js";
 
 /**
  * @typedef {{policy: string, index: number}} Statement
@@ -20,6 +20,7 @@ import { button, element, note, number, when } from "../view.js";
  */
 
 const mostShown = 500; // rows; the export has all
+const titles = ["Principal", "From (UTC)", "To (UTC)", ...Object.values(ways), "Source"];
 const kinds = ["read", "write", "delete", "list", "administer"];
 
 /** Reports whether the caller can list past access. */
@@ -37,6 +38,9 @@ export function periodFields(onchange) {
   const read = () => since.value ? { since: since.value, ...(until.value && { until: until.value }) } : undefined;
   return { fields, read };
 }
+
+/** @param {string} time */
+const inUTC = (time) => element("time", { datetime: time, title: time }, time.slice(0, 19).replace("T", " "));
 
 /** @param {Statement} statement */
 const nameStatement = ({ policy, index }) => `${policy.split("/").pop()} ${index + 1}`;
@@ -76,21 +80,21 @@ export async function pastAccess(place, period) {
   });
   const cells = (/** @type {Row} */ row) => [
     [element("strong", {}, row.name || row.kind), row.name && element("div", { class: "note" }, row.kind)],
-    when(row.from), when(row.to),
+    inUTC(row.from), inUTC(row.to),
     ...(row.access ? marks(row.access, place) : Object.keys(ways).map(() => row.through ? "As source" : "Unknown")),
     describe(row),
   ];
   const download = () => {
     const lines = principals.map((row) =>
       [row.kind, row.name || "", row.from, row.to, ...kinds.map((kind) => exportReach(row, kind)), describe(row)]);
-    const titles = ["kind", "name", "from", "to", ...kinds, "details"].map((title) => title.toUpperCase());
-    const noted = notes.map((text) => ["note", ...titles.slice(2).map(() => ""), text]);
-    save(`access-${place.split("/")[0]}-${period.since}.csv`, csvOf(titles, [...lines, ...noted]));
+    const columns = ["kind", "name", "from", "to", ...kinds, "details"].map((title) => title.toUpperCase());
+    const noted = notes.map((text) => ["note", ...columns.slice(2).map(() => ""), text]);
+    save(`access-${place.split("/")[0]}-${period.since}.csv`, csvOf(columns, [...lines, ...noted]));
   };
   return [
     principals.length > mostShown && element("p", { class: "warning" },
       `Only ${number(mostShown)} of ${number(principals.length)} rows are shown. The export contains all rows.`),
-    table(["Principal", "From", "To", ...Object.values(ways), "Source"], principals.slice(0, mostShown), cells),
+    element("div", { class: "past" }, table(titles, principals.slice(0, mostShown), cells)),
     notes.map((text) => note(text)),
     element("div", { class: "buttons" }, button("Export", download)),
   ];
