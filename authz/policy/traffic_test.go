@@ -16,7 +16,7 @@ func TestNoWildcardForReadingAllowsTrafficData(t *testing.T) {
 	for _, b := range slices.Concat(Builtins, Managed) {
 		for _, s := range ParseStored([]byte(b.Document), Identity).Statements {
 			for _, entry := range s.Actions.List {
-				if b.Name != "administrator" {
+				if b.Name != "administrator" && b.Name != "access-auditor" { // both are meant to have it
 					entries = append(entries, entry.Value)
 				}
 			}
