@@ -35,9 +35,9 @@ func TestAnAccessAuditorAsksWhoCould(t *testing.T) {
 	b.signIn(audrey.AccessKeyID, audrey.SecretAccessKey)
 	b.press("Buckets")
 	b.visit("#/buckets/data/access")
-	b.run(`const field = await patiently("the first day", () => document.querySelector("[aria-label='First day (UTC)']"));
-		field.type = "text"; // no whole day of this store can be answered
-		field.value = %s;
-		field.dispatchEvent(new Event("change"))`, then)
+	b.run(`const day = await patiently("the first day", () => document.querySelector("[aria-label='First day (UTC)']"));
+		day.type = "text"; // no whole day of this store can be answered
+		day.value = %s;
+		day.dispatchEvent(new Event("change"))`, then)
 	b.see("zoe")
 }

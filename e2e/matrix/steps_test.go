@@ -116,7 +116,7 @@ var steps = slices.Concat(
 		bad("CreatePolicy", p{"PolicyName": "x", "PolicyDocument": `{"Version":"1999"}`}, "MalformedPolicyDocument"),
 		bad("CreatePolicy", p{"PolicyName": "a b", "PolicyDocument": allowAll}, "ValidationError"),
 		ok("GetPolicy", p{"PolicyArn": arn + "policy/pol"}), gone("GetPolicy", p{"PolicyArn": arn + "policy/nothere"}),
-		ok("ListPolicies", p{}), pages("ListPolicies", p{}, 14), bad("ListPolicies", p{"MaxItems": 0}, "ValidationError"),
+		ok("ListPolicies", p{}), pages("ListPolicies", p{}, 15), bad("ListPolicies", p{"MaxItems": 0}, "ValidationError"),
 		ok("CreatePolicyVersion", p{"PolicyArn": arn + "policy/pol", "PolicyDocument": allowAll}),
 		gone("CreatePolicyVersion", p{"PolicyArn": arn + "policy/nothere", "PolicyDocument": allowAll}),
 		bad("CreatePolicyVersion", p{"PolicyArn": arn + "policy/pol", "PolicyDocument": "{"}, "MalformedPolicyDocument"),
@@ -200,7 +200,7 @@ var steps = slices.Concat(
 		ok("DeleteOpenIDConnectProvider", p{"OpenIDConnectProviderArn": provider}), ok("DeleteOpenIDConnectProvider", p{"OpenIDConnectProviderArn": provider}),
 
 		ok("CreateAccountAlias", p{"AccountAlias": "acme"}), bad("CreateAccountAlias", p{"AccountAlias": "A"}, "ValidationError"), ok("ListAccountAliases", p{}), pages("ListAccountAliases", p{}, 1), ok("DeleteAccountAlias", p{"AccountAlias": "acme"}), gone("DeleteAccountAlias", p{"AccountAlias": "acme"}),
-		ok("GetAccountSummary", p{}), ok("GetAccountAuthorizationDetails", p{}), pages("GetAccountAuthorizationDetails", p{}, 20), ok("GenerateCredentialReport", p{}), ok("GetCredentialReport", p{}),
+		ok("GetAccountSummary", p{}), ok("GetAccountAuthorizationDetails", p{}), pages("GetAccountAuthorizationDetails", p{}, 21), ok("GenerateCredentialReport", p{}), ok("GetCredentialReport", p{}),
 		ok("GenerateServiceLastAccessedDetails", p{"Arn": arn + "user/x/ann", "Granularity": "ACTION_LEVEL"}), gone("GenerateServiceLastAccessedDetails", p{"Arn": arn + "user/none"}),
 		bad("GenerateServiceLastAccessedDetails", p{"Arn": arn + "user/x/ann", "Granularity": "ALL"}, "ValidationError"),
 		gone("GetServiceLastAccessedDetails", p{"JobId": noReport}), bad("GetServiceLastAccessedDetails", p{"JobId": noReport, "MaxItems": 5000}, "ValidationError"),
