@@ -44,7 +44,7 @@ func TestTheGuidesProfileRenewsCredentials(t *testing.T) {
 	guide, err := os.ReadFile("../../docs/temporary-credentials.md")
 	check(guide, err)
 	profile := string(regexp.MustCompile("(?s)```ini\n(.*?)```").FindSubmatch(guide)[1])
-	profile = strings.Replace(profile, "source_profile", "duration_seconds = 900\nsource_profile", 1) // boto3 renews such a short session before each request
+	profile = strings.Replace(profile, "source_profile", "duration_seconds = 900\nsource_profile", 1) // both clients renew such a short session before their second read
 
 	for name, readTwice := range map[string]func(*testing.T, profileFiles) ([]string, error){"boto3": readTwiceWithBoto3, "Go": readTwiceWithGo} {
 		t.Run(name, func(t *testing.T) {
