@@ -254,3 +254,27 @@ func TestAnOldUndoEnablesNoSecret(t *testing.T) {
 		}
 	}
 }
+
+func TestPastAccessTellsUsersWithTheSamePoliciesApart(t *testing.T) {
+	denial := deny("s3:GetObject s3:GetObjectVersion", "arn:aws:s3:::photos/*")
+	for name, restrictBob := range map[string]func(*world){
+		"a bucket policy names one": func(w *world) { w.putBucket("photos", withElement(denial, principalOf("bob"))) },
+		"its condition names one": func(w *world) {
+			w.putBucket("photos", withElement(denial, `"Principal":"*","Condition":{"StringEquals":{"aws:username":"bob"}}`))
+		},
+		"one has a boundary": func(w *world) {
+			boundary := w.must(w.root, "CreatePolicy", "PolicyName", "limit", "PolicyDocument", allow("iam:GetUser", "*")).text("Arn")
+			w.must(w.root, "PutUserPermissionsBoundary", "UserName", "bob", "PermissionsBoundary", boundary)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			for _, user := range []string{"ann", "bob", "cleo"} {
+				w.putUser(user, nil, allow("s3:GetObject", "arn:aws:s3:::photos/*"))
+			}
+			restrictBob(w)
+			w.pass(oneDay)
+			w.wantPast(w.root, worldBegan, "user ann 24-25 read:all", "user cleo 24-25 read:all")
+		})
+	}
+}
