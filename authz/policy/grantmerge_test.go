@@ -141,7 +141,7 @@ func TestMergedGrantsFitASession(t *testing.T) {
 			}
 			grants = append(grants, g)
 		}
-		if size := Size([]byte(MergeGrants(grants))); size > 2048 {
+		if size := Size(MergeGrants(grants)); size > 2048 {
 			t.Errorf("%s: %d characters", name, size)
 		}
 	}
