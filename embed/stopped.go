@@ -8,8 +8,8 @@ import (
 	"github.com/doorward/doorward/internal/durable"
 )
 
-// stoppedFile lists the last processes that have stopped in order with this state directory. Nodes cannot tell such a process from one
-// that is cut off and still serves, unless its successor has the same address. A pod's successor has another.
+// stoppedFile lists the last processes that have stopped in order with this state directory. Nodes cannot distinguish such a process
+// from one that is cut off and still serves, unless its successor has the same address. A pod's successor has another.
 const stoppedFile = "stopped"
 
 // maxStopped covers several restarts within the maximum staleness, each of which may reach another node.

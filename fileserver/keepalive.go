@@ -49,7 +49,7 @@ func (x *exchange) serveSlowly(run func(*call.Request, http.Header) (*document, 
 	return nil
 }
 
-// slowBody is the body of a response that has begun before its operation has ended.
+// slowBody is the body of a response that has begun before its operation has finished.
 type slowBody struct {
 	*exchange
 	done   chan result // nil once the result has arrived

@@ -42,7 +42,7 @@ func (x *exchange) listUploads() (err error) {
 	return x.write(l.document)
 }
 
-// addUploadOwner names nobody, because the server does not know the gateway's users.
+// addUploadOwner names no user, because the server does not know the gateway's users.
 func addUploadOwner(d *document) {
 	d.addOwner("Initiator", "")
 	d.addOwner("Owner", "")

@@ -85,7 +85,7 @@ func (w *bodyWatcher) confirm(x *exchange) {
 	w.endLocked(x, revoked)
 }
 
-// endLocked fails the blocked read, unless the request has ended.
+// endLocked fails the blocked read, unless the request has finished.
 func (w *bodyWatcher) endLocked(x *exchange, cause *sigv4.Error) {
 	if last, isRunning := w.bodies[x]; isRunning {
 		x.body.endedBy.Store(cause)

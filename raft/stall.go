@@ -87,7 +87,7 @@ func (n *Node) checkStall(now time.Time) {
 	switch {
 	case waited < n.cfg.StallLimit:
 		n.endStall(now)
-	case n.disk.ending.Load(): // a node that was told to stop does not wait
+	case n.disk.ending.Load(): // a node that is shutting down does not wait
 		n.fail(fmt.Errorf("%w: %s has not returned for %v", ErrDiskStalled, worst.op, waited.Round(time.Millisecond)))
 	default:
 		n.continueStall(worst)

@@ -49,7 +49,7 @@ func openMetrics(all prometheus.Gatherer, tenants func() bool) prometheus.Gather
 	})
 }
 
-// withholdConditions keeps the conditions that a node's /readyz shows anyway. The others describe accounts, or tell an intruder that
+// withholdConditions keeps the conditions that a node's /readyz shows anyway. The others describe accounts, or show an intruder that
 // a control is down. It merges them into one series for each severity, which the two general alerts need.
 func withholdConditions(all []*dto.Metric) (open []*dto.Metric) {
 	merged := map[health.Severity]*dto.Metric{}

@@ -14,7 +14,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// The S3 server applies a bucket's lifecycle rules, replication, logging and notifications whoever owns the bucket. So those of a
+// The S3 server applies a bucket's lifecycle rules, replication, logging and notifications regardless of its owner. So those of a
 // tenant must not reach the next owner unnoticed. Only a gateway can read them.
 
 const (

@@ -62,9 +62,8 @@ func (c *Call) reportChange(header http.Header) {
 	}
 }
 
-// fence waits until no connected sidecar serves from before an index,
-// and tells in header fields how many have followed, how long it took, and who has
-// not and until when it may serve:
+// fence waits until every connected sidecar has applied an index. The headers report how many have confirmed it and how long that
+// took, and name each sidecar that has not, with the time until which it may serve:
 //
 //	X-Doorward-Applied: 40/41; ms=5003
 //	X-Doorward-Behind: s3-7; until=2026-11-24T10:00:00Z

@@ -149,8 +149,7 @@ func ownKey(c *call.Call) (*iam.AccessKey, error) {
 	return nil, noSuchKey(c.Form["AccessKeyId"])
 }
 
-// noSuchKey refuses the id of a key that there is none of. Only the name of a user may be
-// one that AWS does not give.
+// noSuchKey returns the error for an unknown access key ID. Only a user's name is valid as an ID without AWS's format.
 func noSuchKey(id string) error {
 	if err := form.Check(form.AccessKeyID, id); err != nil {
 		return err

@@ -11,8 +11,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// An exact import takes away what the document does not say. What it creates has nothing
-// to take away.
+// takes reports whether the item can lose something: an exact import removes from existing entities whatever the document omits.
 func (w *plannedItem) takes() bool { return w.exact() && w.whole == nil && w.err == nil }
 
 func (w *plannedItem) exact() bool { return w.i.Exact && (!w.i.Files() || w.owned()) }

@@ -12,7 +12,7 @@ import (
 )
 
 // audience evaluates the access of an account's principals to one resource. It skips the principals that no policy connects with the
-// bucket, and evaluates one user of each class: users who are in the same relevant groups, and whom no relevant policy tells apart.
+// bucket, and evaluates one user of each class: users who are in the same relevant groups, and whom no relevant policy distinguishes.
 type audience struct {
 	*call.Call
 	resource, bucket string

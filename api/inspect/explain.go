@@ -14,7 +14,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// checkInquiry completes a request that is to be explained, and refuses one that names no action or resource.
+// checkInquiry completes a request that is to be explained, and rejects one that names no action or resource.
 func checkInquiry(c *call.Call, q *v1.Inquiry) error {
 	if q.Action == "" || q.Resource == "" {
 		return iam.Errorf(iam.InvalidInput, "Specify both action (such as \"s3:GetObject\") and resource (such as \"s3://photos/a.jpg\", an ARN or \"*\").")
@@ -33,10 +33,9 @@ func checkInquiry(c *call.Call, q *v1.Inquiry) error {
 	return nil
 }
 
-// Explain says why a request would be decided as it is, under the policies of the
-// store at this moment: of a user or role, or of an access key, with all that
-// narrows it. Whoever may simulate somebody's policies may have them explained. A service
-// account is explained to its own user, who needs no permission, and to those who see its policy.
+// Explain returns the reasons for the decision on a request under the current policies of a user, a role or an access key, including
+// all that restricts the key. It needs the permission to simulate that principal's policies. A service account is explained to its own
+// user, who needs no permission, and to callers who can read its policy.
 func Explain(c *call.Call, in *v1.Question) (*v1.Explanation, error) {
 	asked := &v1.Inquiry{Action: in.Action, Resource: in.Resource, Context: in.Context, Unknown: in.Unknown}
 	if err := checkInquiry(c, asked); err != nil {
@@ -154,7 +153,7 @@ func shown(c *call.Call, s *iam.ServiceAccount) bool {
 	return entity.Owns(c, s) || entity.CanSeeDetails(c, s) && c.Allows(authz.NewReader().Read(c.Caller.Policies), "doorward:GetServiceAccount", entity.UserTarget(c, s.Parent).ARN)
 }
 
-// answerTo explains how a request of somebody is decided.
+// answerTo explains how a principal's request is decided.
 func answerTo(c *call.Call, who *authz.Identity, in *v1.Inquiry) *v1.Explanation {
 	policies, r, hidden := prepareRequest(c, who, in)
 	if r.ResourceAccount != "" && r.ResourceAccount != c.Caller.Account {
@@ -208,7 +207,7 @@ func warnAction(c *call.Call, action string) {
 	}
 }
 
-// mayExplain asks for the permission to have somebody's policies explained.
+// mayExplain checks the permission to have a principal's policies explained.
 func mayExplain(c *call.Call, who *authz.Identity, at call.Target) error {
 	if who != nil && who.ServiceAccount != nil && entity.Owns(c, who.ServiceAccount) {
 		return c.CheckNoDeny("doorward:GetServiceAccount", c.Caller.ARN)
@@ -216,8 +215,8 @@ func mayExplain(c *call.Call, who *authz.Identity, at call.Target) error {
 	return c.Need("iam:SimulatePrincipalPolicy", at)
 }
 
-// subject is whom a question is about, and what a permission to ask it is about.
-// That comes first: who may not ask is not told whether there is anybody.
+// subject returns the principal of a query, and the resource on which the query needs a permission. That permission is checked first,
+// so that a caller without it cannot learn whether the principal exists.
 func subject(c *call.Call, user, role string, key iam.AccessKeyID) (who *authz.Identity, at call.Target, found bool, err error) {
 	ref := iam.Ref{Account: c.Caller.Account, Kind: iam.KindUser, Name: user}
 	switch {

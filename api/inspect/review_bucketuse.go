@@ -12,7 +12,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// placedUses tells from the access summary on which resources users and roles have used an S3 action. The last uses have only the action.
+// placedUses derives from the access summary on which resources users and roles have used an S3 action. The last uses have only the action.
 type placedUses struct {
 	c          *call.Call
 	rows       map[iam.UniqueID]map[string][]*iam.AccessRow // by principal and action

@@ -36,7 +36,7 @@ func ListUnused(c *call.Call) (*v1.Unused, error) {
 		return c.Matches(p.name) && (one == "" || iam.Fold(one) == iam.Fold(p.name) && !isShadowed(c, p) || one == string(p.arn))
 	}
 	found, people := []v1.UnusedPolicy{}, directoryPolicies(c)
-	placed := &placedUses{c: c, hasGap: true} // the summary cannot tell about a longer period
+	placed := &placedUses{c: c, hasGap: true} // the summary covers no longer period
 	if days <= summary.RetentionDays {
 		placed = findPlacedUses(c)
 	}

@@ -5,10 +5,10 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 )
 
-// GetStatus tells any caller which store answers and where it stands.
+// GetStatus returns the store's identity and state, to any caller.
 func GetStatus(c *call.Call) (*v1.Status, error) {
 	store := c.View.Store()
-	if c.Caller.Account != store.Account { // tenants are told of their own
+	if c.Caller.Account != store.Account { // tenants see only their own account
 		store.Account, store.Created = c.Caller.Account, c.OwnAccount().Created
 	}
 	return &v1.Status{ClusterID: store.ClusterID, Account: store.Account, Created: store.Created.ISO()}, nil

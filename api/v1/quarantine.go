@@ -76,6 +76,6 @@ type DerivedCredential struct {
 const (
 	OutcomeEnded       = "ended"       // disabled or revoked; in a dry run, it would be
 	OutcomeUnconfirmed = "unconfirmed" // it belongs to another user or is a SCIM token, and the call did not have other_users
-	OutcomeLeft        = "left"        // the caller cannot end it
+	OutcomeLeft        = "left"        // the caller cannot revoke it
 	OutcomeKept        = "kept"        // it signed the call, and replaces the leaked key of the same user
 )

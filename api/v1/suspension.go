@@ -16,7 +16,7 @@ type Suspension struct {
 	Cause  string `json:"cause"`           // a code, such as entry-missing
 	Reason string `json:"reason"`          // the cause in words
 	Since  string `json:"since,omitempty"` // empty if the time was not recorded
-	Remedy string `json:"remedy"`          // what ends it
+	Remedy string `json:"remedy"`          // how to lift the suspension
 }
 
 // String returns the time and the reason, or "" for nil.

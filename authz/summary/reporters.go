@@ -35,7 +35,7 @@ func (t *Table) mergeReporterLocked(r iam.AccessReporter) {
 	}
 }
 
-// evictReportersLocked removes an eighth of the records, first those that have ended. Any other leaves a gap without a name.
+// evictReportersLocked removes an eighth of the records, first those of stopped reporters. Any other leaves a gap without a name.
 func (t *Table) evictReportersLocked() {
 	all := slices.SortedFunc(maps.Values(t.reporters), func(a, b iam.AccessReporter) int {
 		return cmp.Or(compareFlags(hasEnded(b), hasEnded(a)), cmp.Compare(a.Seen, b.Seen))

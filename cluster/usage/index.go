@@ -25,7 +25,7 @@ import (
 
 // The file of a day that can no longer change has an index, so that a query reads only the rows of its account, or only sums.
 // The index also has a checksum of each frame, which the day's file lacks. It is therefore rebuilt only if it is missing, if its values
-// are damaged, or if the day's file has another size. Whoever writes that file removes the index first.
+// are damaged, or if the day's file has another size. A writer of that file removes the index first.
 //
 // It begins with big-endian uint64 values: a header, one entry for each account and one for all accounts, and the end and checksum of
 // each frame. The sums follow, as frames of the same format as the day's file. Their offsets continue those of the day's file. The

@@ -34,7 +34,7 @@ func (u *upload) remove() error {
 	return nil
 }
 
-// purge removes the files of an upload that has ended. After a failure, [server.ExpireUploads] tries again.
+// purge removes the files of a completed or aborted upload. After a failure, [server.ExpireUploads] tries again.
 func (r *request) purge(id string) {
 	dir := r.endedDir(id)
 	u, err := r.openAsOwner(id, dir)

@@ -134,7 +134,7 @@ func (s *server) addMappedStates() {
 	}
 }
 
-// probeMappedState opens the directory at the first time, and again when its file system has been mounted anew. It never creates
+// probeMappedState opens the directory at the first time, and again when its file system has been mounted again. It never creates
 // the directory, because below an unused mount point that would hide the tags and uploads of its buckets.
 func (s *server) probeMappedState(v *stateVolume) error {
 	stat, err := statFreshly(v.dir)

@@ -137,7 +137,7 @@ func (l *Log) Warning() string {
 	return ""
 }
 
-// Run stores events until ctx is done, and then a last time. Stop it after the last request has ended.
+// Run stores events until ctx is done, and then a last time. Stop it after the last request has finished.
 func (l *Log) Run(ctx context.Context) {
 	if l.config.Bucket == "" {
 		return

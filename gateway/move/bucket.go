@@ -70,7 +70,7 @@ func describeStatus(r confine.Response) string {
 	return fmt.Sprintf("the S3 server returned %d %.100s", r.Status, code)
 }
 
-// Exists reports whether the server has the bucket. It sends a listing, because the response to HEAD cannot be told from a proxy's.
+// Exists reports whether the server has the bucket. It sends a listing, because the response to HEAD looks like a proxy's.
 func (b *Bucket) Exists(ctx context.Context) (bool, error) {
 	const purpose = "find the bucket"
 	r, err := b.send(ctx, purpose, Request{Method: http.MethodGet, Query: url.Values{"list-type": {"2"}, "max-keys": {"1"}, "encoding-type": {"url"}}})

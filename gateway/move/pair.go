@@ -48,7 +48,7 @@ func (p *pair) compareListed() bool {
 	case s.size != t.size:
 		p.compare()
 		return true
-	case s.etag != t.etag: // they may be encrypted, or the copy of a large object may have ended long after it was overwritten
+	case s.etag != t.etag: // they may be encrypted, or the copy of a large object may have finished long after it was overwritten
 		return false
 	case s.modified.IsZero() || s.modified.Add(maxSkew).After(t.modified):
 		return false

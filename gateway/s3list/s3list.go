@@ -78,7 +78,7 @@ type Version struct {
 }
 
 // ReadVersions reads the response to a ListObjectVersions request. It also returns the versions and delete markers in the order of the
-// document, which alone tells apart those with the same time.
+// document, which alone distinguishes those with the same time.
 func ReadVersions(body []byte) (p Page, all []Version, err error) {
 	var order struct {
 		Elements []struct{ XMLName xml.Name } `xml:",any"`

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 )
 
-// Progress records the completed syncs of one log, so that a watchdog can tell several slow syncs from one that hangs. The zero value
+// Progress records the completed syncs of one log, so that a watchdog can distinguish several slow syncs from one that hangs. The zero value
 // is ready for use.
 type Progress struct{ hasSynced atomic.Bool }
 

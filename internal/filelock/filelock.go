@@ -11,7 +11,7 @@ import (
 	"github.com/doorward/doorward/internal/platform"
 )
 
-// ErrLocked means that somebody else holds the lock. It wraps the error of the system call.
+// ErrLocked means that the lock is already held. It wraps the error of the system call.
 var ErrLocked = fmt.Errorf("another process is using it: %w", syscall.EWOULDBLOCK)
 
 // Lock is a lock that is held.

@@ -16,7 +16,7 @@ type Condition struct {
 
 	// Title is a short heading, and Summary a sentence about the effect on users.
 	Title, Summary string
-	// Remedy tells the operator what to do. It is a sentence without commands.
+	// Remedy is the operator's next step. It is a sentence without commands.
 	Remedy string
 	// Command, if set, runs as it is. {arg} stands for the argument of the finding.
 	Command string

@@ -13,7 +13,7 @@ type Credential struct {
 	// Issuers are the access keys and sessions through which the credential was issued, the oldest first and separated by spaces.
 	Issuers string
 	// In a result, Account, Principal and AccessKey are set only for a credential that exists and was rejected, for example because it
-	// is disabled. The request has only claimed that access key. Of a session that has ended, only AccessKey may be known.
+	// is disabled. The request has only claimed that access key. Of an expired or revoked session, only AccessKey may be known.
 	Account, Principal, AccessKey string
 	// SourceIdentity is the value of aws:SourceIdentity.
 	SourceIdentity string

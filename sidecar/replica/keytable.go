@@ -145,7 +145,7 @@ func rankCredential(v *View, id iam.AccessKeyID, usedHere, now iam.Time) iam.Tim
 	return 0
 }
 
-// expire moves the keys of a day that has ended to the other part, and drops those that no signature can name.
+// expire moves the keys of a past day to the other part, and drops those that no signature can name.
 func (t *keyTable) expire() {
 	first, _ := wire.CurrentDays(iam.At(t.config.Now()))
 	if formatDay(first) == t.firstDate {

@@ -83,7 +83,7 @@ func (a *Archive) addProcess(p Process) {
 	a.manifest.Processes = append(a.manifest.Processes, p)
 }
 
-// Write writes the archive as a gzipped tar file, and returns its manifest. Call it when collection has ended.
+// Write writes the archive as a gzipped tar file, and returns its manifest. Call it when collection has finished.
 func (a *Archive) Write(to io.Writer) (Manifest, error) {
 	slices.SortFunc(a.manifest.Missing, func(x, y Missing) int { return strings.Compare(x.Name, y.Name) })
 	slices.SortFunc(a.manifest.Processes, func(x, y Process) int { return strings.Compare(x.Folder, y.Folder) })

@@ -92,7 +92,7 @@ func (f *files) remove() {
 }
 
 // removeAbandoned removes the directories of killed jobs. A job writes its token after it has the lock, so a token and a free lock
-// prove that the job has ended.
+// prove that the job has exited.
 func removeAbandoned(cache, prefix string) {
 	entries, _ := os.ReadDir(cache) // the next job tries again
 	for _, entry := range entries {

@@ -32,7 +32,7 @@ type ExitStatus int
 
 func (s ExitStatus) Error() string { return fmt.Sprintf("exit status %d", int(s)) }
 
-// Run serves sessions to the program until it has ended, and then revokes them. Once the program runs, the end of ctx has no
+// Run serves sessions to the program until it has exited, and then revokes them. Once the program runs, the end of ctx has no
 // effect, because the program may still save a checkpoint.
 func (j *Job) Run(ctx context.Context) error {
 	signals := startRelay(j.Print)

@@ -60,7 +60,7 @@ func (r *relay) stop() {
 // start starts the program, unless ctx is done.
 func (r *relay) start(ctx context.Context, program *exec.Cmd) error {
 	if r.reports != nil {
-		<-r.reports // it is ready, or has ended
+		<-r.reports // it is ready, or has exited
 	}
 	for _, s := range slices.DeleteFunc(slices.Clone(platform.RelayedSignals), signal.Ignored) { // nohup also applies to the program
 		signal.Notify(r.signals, s)
@@ -77,7 +77,7 @@ func (r *relay) start(ctx context.Context, program *exec.Cmd) error {
 	return nil
 }
 
-// wait forwards signals, in their order, until the program has ended.
+// wait forwards signals, in their order, until the program has exited.
 func (r *relay) wait(program *exec.Cmd) error {
 	defer signal.Stop(r.signals)
 	ended := make(chan error)
@@ -132,6 +132,6 @@ func (r *relay) decideFirst(program *os.Process) {
 	first := r.pending[0]
 	r.pending = r.pending[1:]
 	if r.witnessed[first.signal].Before(first.at.Add(-window)) || !platform.SharesProcessGroup(program.Pid) {
-		_ = program.Signal(first.signal) // it may just have ended
+		_ = program.Signal(first.signal) // it may just have exited
 	}
 }

@@ -98,12 +98,12 @@ func findOwnProgram() (string, error) {
 }
 
 func (w *witness) requestEcho() {
-	_, _ = w.queries.Write([]byte{0}) // if the witness has ended, its reports end too
+	_, _ = w.queries.Write([]byte{0}) // if the witness has exited, its reports end too
 }
 
-// stop returns when the witness has ended.
+// stop returns when the witness has exited.
 func (w *witness) stop() {
-	_ = w.cmd.Process.Kill() // it may have ended already
+	_ = w.cmd.Process.Kill() // it may have exited already
 	for range w.reports {
 	}
 	_ = w.cmd.Wait()
