@@ -13,7 +13,8 @@ import (
 // and docs/backups.md: testdata/upgrade.sh.
 func TestAnUpgradeTakesEffectInEveryUnit(t *testing.T) {
 	tier.Long(t, tier.Deploy)
-	runOnSystemd(t, []string{"curl"}, "testdata/upgrade.sh", packRelease(t)+".deb", "../../docs/upgrade.md", "../../docs/backups.md")
+	runOnSystemd(t, []string{"curl"}, "testdata/upgrade.sh", packRelease(t)+".deb", "../../docs/upgrade.md",
+		"../../docs/change-settings.md", "../../docs/backups.md")
 }
 
 // TestAnUpgradeKeepsEditedSettings starts from the previous release: testdata/settings.sh.

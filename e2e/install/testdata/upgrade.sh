@@ -78,7 +78,7 @@ doorward backup inspect old.age --passphrase-file pass
 
 # When a reload returns, the new settings are in effect.
 echo 'request_log: /var/lib/doorward-gateway/requests' >>/etc/doorward/gateway.yaml
-follow upgrade.md 'systemctl reload doorward-gateway'
+follow change-settings.md 'systemctl reload doorward-gateway'
 test -e /var/lib/doorward-gateway/requests
 
 # A reload fails also for a cause that only the running process can find: an address that is taken.
