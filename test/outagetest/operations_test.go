@@ -182,10 +182,10 @@ func TestOnlyTheListedOperationsNeedTheStore(t *testing.T) {
 }
 
 func TestTheGuaranteesListTheOperationsThatNeedTheStore(t *testing.T) {
-	page, err := os.ReadFile("../../docs/concepts/outages.md")
+	page, err := os.ReadFile("../../docs/reference/store-outage.md")
 	must(t, err)
 	if list := strings.Join(needTheStore, ", "); !strings.Contains(string(page), list) {
-		t.Errorf("outages.md lacks: %s", list)
+		t.Errorf("store-outage.md lacks: %s", list)
 	}
 }
 
