@@ -9,7 +9,7 @@ import { isFolder } from "./paths.js";
 import { runAll } from "./pool.js";
 import { moveOrCopy, rename } from "./transferdialog.js";
 import { deleteWarning, restoreWarning } from "./versioning.js";
-import { purgeDeleted, restoreDeleted } from "./versions.js";
+import { newExpiryTest, purgeDeleted, restoreDeleted } from "./versions.js";
 
 /** @typedef {import("./paths.js").Entry} Entry */
 /** @typedef {import("./guard.js").Access} Access */
@@ -78,6 +78,19 @@ export function selectionActions(bucket, access, reload) {
 }
 
 /**
+ * Returns a function that restores one file of a selection. It reads the rules once for each submission of the dialog.
+ * @param {string} bucket
+ * @returns {(entry: Entry, submitted: object) => Promise<void>}
+ */
+function newRestorer(bucket) {
+  const expiryTests = new WeakMap();
+  return ({ key }, submitted) => {
+    if (!expiryTests.has(submitted)) expiryTests.set(submitted, newExpiryTest(bucket));
+    return restoreDeleted(bucket, key, expiryTests.get(submitted));
+  };
+}
+
+/**
  * Returns the actions on deleted files.
  * @param {string} bucket
  * @param {Access} access
@@ -88,7 +101,7 @@ export const deletedActions = (bucket, access, mayPurge) => [
     verb: "Restore",
     describe: async () =>
       `Each file is restored with the content that it had before it was deleted. ${await restoreWarning(bucket)}`,
-    run: (/** @type {Entry} */ { key }) => restoreDeleted(bucket, key),
+    run: newRestorer(bucket),
   }] : []),
   ...(mayPurge ? [{
     verb: "Delete permanently",

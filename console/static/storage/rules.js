@@ -77,19 +77,27 @@ export const selectRules = (rules, keys, action) => rules.filter((rule) => {
 });
 
 /**
- * Is selectRules for the current rules of a bucket. It returns undefined if the user is not allowed to read them.
+ * Returns the current rules of a bucket, or undefined if the user is not allowed to read them.
  * @param {string} bucket
- * @param {string[]} keys
- * @param {string} action
+ * @returns {Promise<Element[] | undefined>}
  */
-export async function findRules(bucket, keys, action) {
+export async function readRules(bucket) {
   if (!await mayCall("s3:GetLifecycleConfiguration", `arn:aws:s3:::${bucket}`)) return undefined;
   const { rules } = await readLifecycle(bucket).catch((error) => {
     if (error.status !== 501) throw error;
     return { rules: [] };
   });
-  return selectRules(rules, keys, action);
+  return rules;
 }
+
+/**
+ * Is selectRules for the result of readRules.
+ * @param {string} bucket
+ * @param {string[]} keys
+ * @param {string} action
+ */
+export const findRules = (bucket, keys, action) =>
+  readRules(bucket).then((rules) => rules && selectRules(rules, keys, action));
 
 /** @param {Element} rule */
 export const quoteRule = (rule) => `“${describeRule(rule).join(" ") || nameOf(rule)}”`;

@@ -9,7 +9,7 @@ import { downloadFile } from "./download.js";
 import { can } from "./guard.js";
 import { copyObject, headObject } from "./objects.js";
 import { isFolder } from "./paths.js";
-import { deletesFiles, findRules } from "./rules.js";
+import { deletesFiles, readRules, selectRules } from "./rules.js";
 import { restoreWarning } from "./versioning.js";
 
 /** @typedef {{key: string, id: string, latest: boolean, size?: number, modified: string}} Version */
@@ -48,23 +48,28 @@ async function restoreVersion(bucket, { key, id }) {
   await copyObject(source, head, { bucket, key });
 }
 
+/** @typedef {(key: string) => Promise<boolean>} ExpiryTest */
+
 /**
- * Reports whether a lifecycle rule may expire a file. So it does if the rules are unknown.
+ * Reads a bucket's lifecycle rules once, and returns a test of whether one may expire a file. Unknown rules may.
  * @param {string} bucket
- * @param {string} key
+ * @returns {ExpiryTest}
  */
-const mayExpire = (bucket, key) =>
-  findRules(bucket, [key], deletesFiles).then((rules) => rules?.length !== 0, () => true);
+export function newExpiryTest(bucket) {
+  const reading = readRules(bucket).catch(() => undefined);
+  return (key) => reading.then((rules) => !rules || selectRules(rules, [key], deletesFiles).length > 0);
+}
 
 /**
  * Removes the delete markers above a file's content, the current one last, if that restores the file permanently.
  * @param {string} bucket
  * @param {string} key
  * @param {Version[]} markers the newest first
+ * @param {ExpiryTest} mayExpire
  */
-async function removeMarkers(bucket, key, markers) {
+async function removeMarkers(bucket, key, markers, mayExpire) {
   if (markers.some(({ id }) => !id || id === "null")) return; // a write can put content into that version at any time
-  if (!await mayCall("s3:DeleteObjectVersion", `arn:aws:s3:::${bucket}/${key}`) || await mayExpire(bucket, key)) return;
+  if (!await mayCall("s3:DeleteObjectVersion", `arn:aws:s3:::${bucket}/${key}`) || await mayExpire(key)) return;
   try {
     for (const { id } of [...markers].reverse()) {
       await own(() => s3("DELETE", bucket, key, { parameters: { versionId: id } }));
@@ -80,15 +85,16 @@ const copyExceedsQuota = "The file must be restored as a copy, because of your p
  * Restores the last content of a deleted file. A copy is the second choice, because it counts toward quotas.
  * @param {string} bucket
  * @param {string} key
+ * @param {ExpiryTest} mayExpire
  * @param {string} [seen] the version that the user has chosen
  */
-export async function restoreDeleted(bucket, key, seen) {
+export async function restoreDeleted(bucket, key, mayExpire, seen) {
   const versions = await listVersions(bucket, key), at = versions.findIndex(({ size }) => size !== undefined);
   if (at < 0) throw new Error("No earlier version exists.");
   if (seen && versions[at].id !== seen) throw new Error("The file has a newer version. Load the page again.");
   if (versions[at].latest && isFolder(key)) return;
   if (versions[at].latest) throw new Error("The file exists again. Its deleted content is under Earlier versions.");
-  await removeMarkers(bucket, key, versions.slice(0, at));
+  await removeMarkers(bucket, key, versions.slice(0, at), mayExpire);
   const [current] = await listVersions(bucket, key);
   if (current?.size !== undefined) return;
   await restoreVersion(bucket, versions[at]).catch((/** @type {any} */ error) => {
@@ -122,7 +128,9 @@ export const versionsSection = (bucket, key, permissions) => section("Earlier ve
   if (versions.every(({ latest, size }) => latest && size !== undefined)) return note("No earlier versions.");
   const restore = async (/** @type {Version} */ version) => {
     const isDeletedContent = version === versions.find(({ size }) => size !== undefined); // it is not the current one
-    const run = () => (isDeletedContent ? restoreDeleted(bucket, key, version.id) : restoreVersion(bucket, version));
+    const run = () => (isDeletedContent
+      ? restoreDeleted(bucket, key, newExpiryTest(bucket), version.id)
+      : restoreVersion(bucket, version));
     const done = "The version is restored.";
     const isLoss = version.id !== "null" && versions.some(({ id, size }) => id === "null" && size !== undefined);
     const text = isLoss && await restoreWarning(bucket);
