@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/api/settle"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
 )
 
 // memberLookupTime is how long a call waits for the directory to show the members of an entry.
@@ -24,36 +25,57 @@ const memberLookupTime = 20 * time.Second
 func Attach(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
 	g, err := entity.AttachToEntry(c, in)
 	if err == nil && settle.MayAllowMore(c.View, nil, []iam.ARN{in.Policy}) {
-		updateMembers(c, g, in.Policy)
+		updateMembers(c, memberChange{entry: g, policy: in.Policy})
 	}
 	return nil, err
 }
 
 // Detach is [entity.DetachFromEntry]. The entry's members lose the policy before the call returns.
 func Detach(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
+	before := c.View
 	g, err := entity.DetachFromEntry(c, in)
 	if g != nil { // a user who cannot be changed spares no other
-		updateMembers(c, g, in.Policy)
+		updateMembers(c, memberChange{entry: g, policy: in.Policy, beforeDetach: before})
 	}
 	return nil, err
 }
 
+// memberChange is a policy that an entry has gained or lost.
+type memberChange struct {
+	entry        *iam.Group
+	policy       iam.ARN
+	beforeDetach *state.View // nil for an attachment
+}
+
+// mayAffectUser reports whether a user must be looked up. Only its holders can lose a policy.
+func (m memberChange) mayAffectUser(u *iam.User) bool {
+	if m.beforeDetach == nil || slices.Contains(u.Attached, m.policy) {
+		return true
+	}
+	was, existed := m.beforeDetach.User(u.Account, u.Name)
+	return existed && slices.Contains(was.Attached, m.policy)
+}
+
+func (m memberChange) mayAffectSession(s *iam.Session) bool {
+	return m.beforeDetach == nil || slices.Contains(s.PolicyARNs, m.policy)
+}
+
 // updateMembers applies a committed change of a mapping to the members of its entry. It continues if the caller leaves.
-func updateMembers(c *call.Call, g *iam.Group, policy iam.ARN) {
+func updateMembers(c *call.Call, change memberChange) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context), call.LongCall)
 	defer cancel()
 	lookupCtx, cancelLookups := context.WithTimeout(ctx, memberLookupTime)
 	defer cancelLookups()
-	check := newCheck(lookupCtx, c.Node, g.Account, c.Node.Now())
+	check := newCheck(lookupCtx, c.Node, change.entry.Account, c.Node.Now())
 	err := errNoSettings
 	if check.directory != nil {
-		err = check.checkMembers(g, policy)
+		err = check.checkMembers(change)
 		check.ctx = ctx // the members that were found are saved in any case
 		err = errors.Join(err, check.apply())
 	}
 	c.AwaitNewestChanges()
 	if err != nil {
-		c.Node.Log.Warn("the check of LDAP users is incomplete", slog.String("dn", g.DN), slog.Any("error", err))
+		c.Node.Log.Warn("the check of LDAP users is incomplete", slog.String("dn", change.entry.DN), slog.Any("error", err))
 		c.Warnings = append(c.Warnings, "The change is saved, but not all members of the entry could be updated. They may keep their access until the next directory check. "+
 			"Run it with `doorward ldap check`.")
 	}
@@ -63,15 +85,15 @@ var errUnconfirmedMember = errors.New("the directory does not confirm a member")
 
 // checkMembers selects the changes for the users and sessions that the directory shows in an entry. None is held back, because the
 // administrator has caused it, and no accident of the directory.
-func (c *directoryCheck) checkMembers(g *iam.Group, policy iam.ARN) error {
+func (c *directoryCheck) checkMembers(change memberChange) error {
 	var users, signedIn []*iam.User
 	for u := range c.view.Users(c.account, "") {
-		if u.DN != "" {
+		if u.DN != "" && change.mayAffectUser(u) {
 			users = append(users, u)
 		}
 	}
 	sessions := slices.DeleteFunc(slices.Collect(c.view.SessionsOf(iam.Ref{Account: c.account, Kind: iam.KindRoot})), func(s *iam.Session) bool {
-		return s.Entry() == "" || s.Expires <= c.began
+		return s.Entry() == "" || s.Expires <= c.began || !change.mayAffectSession(s)
 	})
 	for _, s := range sessions {
 		signedIn = append(signedIn, c.userOf(s))
@@ -83,7 +105,7 @@ func (c *directoryCheck) checkMembers(g *iam.Group, policy iam.ARN) error {
 		if err != nil && !errors.Is(err, ldap.ErrRefused) {
 			failure = cmp.Or(failure, err)
 		}
-		return err != nil || entity.CompareEntry(u, person) == iam.Different || !entity.IsInEntry(c.view, g, person)
+		return err != nil || entity.CompareEntry(u, person) == iam.Different || !entity.IsInEntry(c.view, change.entry, person)
 	}
 	c.checkUsers(slices.DeleteFunc(users, isOutside))
 	for i := range c.changed {
@@ -94,7 +116,7 @@ func (c *directoryCheck) checkMembers(g *iam.Group, policy iam.ARN) error {
 	}
 	for i, s := range sessions {
 		_, err := c.find(signedIn[i].Name)
-		mayHaveLeft := err == nil && slices.Contains(s.PolicyARNs, policy) // the entry, since the sign-in
+		mayHaveLeft := err == nil && slices.Contains(s.PolicyARNs, change.policy) // the entry, since the sign-in
 		if !isOutside(signedIn[i]) || mayHaveLeft {
 			c.checkMemberSession(s, signedIn[i])
 		}
