@@ -24,6 +24,10 @@ func deleteBucket(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, erro
 	if err := checkDeletion(c, b); err != nil {
 		return nil, answer, err
 	}
+	if first := c.View.Store().Account; !isWitnessed(c) && b.Account != first && HasRules(c, b.Name) { // the bucket stays
+		return nil, answer, iam.Errorf(s3.InvalidArgument, "The S3 server still has the bucket %s, whose rules would apply to the objects of its next owner. "+
+			"First run `doorward bucket assign %[1]s %s`.", b.Name, first)
+	}
 	switch state := c.HTTP.Header.Get(stateHeader); {
 	case state == "", state == "deleted" && isUnchangedSinceDecision(c, b):
 	case state == "deleted", state == "missing":

@@ -38,29 +38,48 @@ func CheckHandover(c *call.Call, buckets []string) error {
 	return nil
 }
 
+// HasRules reports whether a gateway finds rules in a bucket. It is the check of a call that cannot decide about them.
+func HasRules(c *call.Call, bucket string) bool {
+	return surveyRules(c, []string{bucket})[0].Found != nil
+}
+
 // FinishHandover follows the transfer of buckets to an owner. It reads their rules when the former owner can no longer change them,
 // and deletes them or warns.
 func FinishHandover(c *call.Call, buckets []string, owner iam.AccountID) error {
-	if len(buckets) == 0 {
+	if !v1.DeleteRules.In(c.Form) {
+		WarnOfRules(c, buckets, owner)
 		return nil
 	}
-	if !awaitOwner(c) {
-		c.Warnings = append(c.Warnings, "Not all gateways have confirmed the new owner, so the former owner can still set rules.")
+	results := surveyAfterTransfer(c, buckets)
+	if err := deleteRules(c, results, owner); err != nil {
+		return err
 	}
-	results := surveyRules(c, buckets)
-	if v1.DeleteRules.In(c.Form) {
-		if err := deleteRules(c, results, owner); err != nil {
-			return err
-		}
-	} else if found := describeRules(results); found != "" {
+	warnOfUnread(c, results, owner)
+	return nil
+}
+
+// WarnOfRules is [FinishHandover] for a call that deletes no rules.
+func WarnOfRules(c *call.Call, buckets []string, owner iam.AccountID) {
+	results := surveyAfterTransfer(c, buckets)
+	if found := describeRules(results); found != "" {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("These rules of the former owner stay in effect: %s. %s", found, adviseDeletion(owner)))
 	}
+	warnOfUnread(c, results, owner)
+}
+
+func surveyAfterTransfer(c *call.Call, buckets []string) []surveyResult {
+	if len(buckets) > 0 && !awaitOwner(c) {
+		c.Warnings = append(c.Warnings, "Not all gateways have confirmed the new owner, so the former owner can still set rules.")
+	}
+	return surveyRules(c, buckets)
+}
+
+func warnOfUnread(c *call.Call, results []surveyResult, owner iam.AccountID) {
 	unread := slices.DeleteFunc(results, func(r surveyResult) bool { return r.Error == "" })
 	if len(unread) > 0 {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("No gateway could read the lifecycle rules, replication, logging and notifications of %s, so those of the former owner may stay in effect. %s",
 			listResults(unread, func(r surveyResult) string { return r.Bucket + " (" + r.Error + ")" }), adviseDeletion(owner)))
 	}
-	return nil
 }
 
 func adviseDeletion(owner iam.AccountID) string {
