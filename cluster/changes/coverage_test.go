@@ -105,11 +105,38 @@ func TestAQuietLogKnowsWhenItBegins(t *testing.T) {
 	}
 	put(t, l, 4, 4, c.now)
 	l.Close()
-	if err := os.Remove(l.trimmedPath()); err != nil {
+	if err := os.Remove(l.lossesPath()); err != nil {
 		t.Fatal(err)
 	}
 	if got := coverageOf(t, open(t, dir, Retention{}, c), acme); got.Since != iam.At(c.now) {
 		t.Errorf("without its record, the log must begin with its oldest entry: %+v", got)
+	}
+}
+
+// The previous release reads and writes only trimmed.json, whose keys are accounts.
+func TestTrimsWithoutTheirLossesStillCutTheHistoryShort(t *testing.T) {
+	dir, c := t.TempDir(), &clock{time.Now()}
+	l := New(dir, Retention{Size: 64 << 10})
+	l.now, l.fileSize = func() time.Time { return c.now }, 8<<10
+	if err := l.Open(); err != nil {
+		t.Fatal(err)
+	}
+	putFor(t, l, beta, 10)
+	for range 20 {
+		c.now = c.now.Add(time.Minute)
+		putFor(t, l, acme, 5<<10)
+	}
+	syncLog(t, l)
+	l.Close()
+	var stored map[iam.AccountID]Trim
+	if err := l.loadJSON(l.trimmedPath(), &stored); err != nil || len(stored) != 1 || stored[acme].Time == 0 {
+		t.Fatalf("the stored trims are %v: %v", stored, err)
+	}
+	if err := os.Remove(l.lossesPath()); err != nil {
+		t.Fatal(err)
+	}
+	if got := coverageOf(t, open(t, dir, l.retention, c), acme); got.Since != stored[acme].Time || got.Trimmed != got.Since {
+		t.Errorf("got %+v after the trim %v", got, stored[acme])
 	}
 }
 

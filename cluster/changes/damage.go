@@ -114,7 +114,7 @@ func (l *Log) verifyLocked(n int) (isDamaged bool) {
 		return true
 	}
 	if l.segments[n].damage != nil { // an operator has put the file back
-		l.segments[n].usage = nil
+		l.segments[n].usage = usage{}
 		l.clearDamageLocked(n)
 	}
 	return false
@@ -207,7 +207,7 @@ func (l *Log) Repair(d Damage, fetch func() ([]Part, error)) error {
 
 func (l *Log) repairLocked(d Damage, parts []Part) error {
 	var b []byte
-	used := usage{}
+	used := newUsage()
 	for _, p := range parts {
 		l.computing.begin()
 		all, _, err := wire.ReadHistory(p.Entries)
@@ -220,7 +220,7 @@ func (l *Log) repairLocked(d Damage, parts []Part) error {
 		if err != nil {
 			return fmt.Errorf("history of another node: %w", err)
 		}
-		if err := l.raiseTrimmed(trimsWithin(p.Trimmed, d)); err != nil {
+		if err := l.raiseTrimmed(p.trimsWithin(d)); err != nil {
 			return err
 		}
 	}
@@ -238,15 +238,17 @@ func (l *Log) repairLocked(d Damage, parts []Part) error {
 	return errors.Join(l.saveManifest(), os.Chtimes(d.Path, f.last, f.last))
 }
 
-// trimsWithin returns the trims of another node that removed entries of a damaged file, limited to that file.
-func trimsWithin(trims map[iam.AccountID]Trim, d Damage) map[iam.AccountID]Trim {
-	within := map[iam.AccountID]Trim{}
-	for account, t := range trims {
-		if t.Index > d.After && account != startKey {
-			within[account] = Trim{min(t.Index, d.Through), min(t.Time, d.Until)}
+// trimsWithin returns the trims and losses of another node that concern entries of a damaged file, limited to that file.
+func (p *Part) trimsWithin(d Damage) (map[iam.AccountID]Trim, Losses) {
+	within := func(t Trim) Trim {
+		if t.Index <= d.After {
+			return Trim{}
 		}
+		return Trim{min(t.Index, d.Through), min(t.Time, d.Until)}
 	}
-	return within
+	lost := p.Losses.convert(within)
+	lost.Start = Trim{}
+	return convertTrims(p.Trimmed, within), lost
 }
 
 // keepCopy copies a file to [copiesDir], if the file exists. A file that the disk cannot read is moved there.

@@ -45,7 +45,9 @@ const AsidePrefix = "former-"
 // Forget applies the erasure requests in the log to the log and to the histories of former clusters; see [iam.Forget]. It does
 // nothing if none has arrived since the last call.
 func (l *Log) Forget() error {
+	_, through := l.Reach()
 	if !l.erasurePending.Swap(false) {
+		l.erasedThrough.Store(uint64(through))
 		return nil
 	}
 	requests, err := l.erase(nil)
@@ -56,8 +58,12 @@ func (l *Log) Forget() error {
 		l.erasurePending.Store(true)
 		return fmt.Errorf("forget: %w", err)
 	}
+	l.erasedThrough.Store(uint64(through))
 	return nil
 }
+
+// ErasedThrough returns the index up to which [Log.Forget] has applied all erasure requests.
+func (l *Log) ErasedThrough() iam.Index { return iam.Index(l.erasedThrough.Load()) }
 
 // erase applies the log's own erasure requests, and those of another log to all entries. It returns all requests.
 func (l *Log) erase(foreign []iam.Forgotten) ([]iam.Forgotten, error) {

@@ -29,8 +29,9 @@ func TestForgettingCoversFormerHistories(t *testing.T) {
 	if err := l.Append(0, 1, []iam.HistoryEntry{{Index: 1, Time: iam.At(c.now), Actor: "a", Changed: []iam.Changed{erasure}}}); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.Forget(); err != nil {
-		t.Fatal(err)
+	before := l.ErasedThrough()
+	if err := l.Forget(); err != nil || before != 0 || l.ErasedThrough() != 1 {
+		t.Fatalf("erased through %d and then %d: %v", before, l.ErasedThrough(), err)
 	}
 	if got := indexes(t, open(t, aside, Retention{}, c)); !slices.Equal(got, []iam.Index{9}) {
 		t.Errorf("the former history has %v", got)

@@ -142,6 +142,7 @@ type Part struct {
 	Behind, To iam.Index
 	Entries    []byte
 	Trimmed    map[iam.AccountID]Trim // the entries that the sender has removed
+	Losses     Losses
 }
 
 // Since returns a part that starts after an index, or at the start of the log if that is later.
@@ -155,12 +156,12 @@ func (l *Log) Since(after iam.Index) (Part, error) {
 	}
 	if n < 0 || after >= to {
 		defer l.mu.Unlock()
-		return Part{Behind: after, To: max(after, to), Trimmed: l.trimmed}, nil
+		return Part{Behind: after, To: max(after, to), Trimmed: l.trimmed, Losses: l.losses}, nil
 	}
 	if n+1 < len(l.segments) {
 		to = l.segments[n+1].prevIndex
 	}
-	s, behind := l.snapshotLocked(n), l.segments[n].prevIndex
+	s, behind, losses := l.snapshotLocked(n), l.segments[n].prevIndex, l.losses
 	l.mu.Unlock()
 	b, err := s.bytes()
 	for rest := b; err == nil && len(rest) > 0; { // to the end, so that no damage is sent
@@ -169,7 +170,7 @@ func (l *Log) Since(after iam.Index) (Part, error) {
 			b = rest
 		}
 	}
-	return Part{after, to, b, s.trimmed}, l.diagnose(behind, err)
+	return Part{after, to, b, s.trimmed, losses}, l.diagnose(behind, err)
 }
 
 // Ingest adds a part from another node. If the part follows a gap, the log discards all earlier entries.

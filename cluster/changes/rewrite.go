@@ -32,7 +32,7 @@ func (l *Log) rewriteFile(behind iam.Index, edit func(*iam.HistoryEntry) bool) e
 			return nil
 		}
 		if l.segments[n].damage != nil {
-			l.segments[n].usage = usage{}
+			l.segments[n].usage = newUsage()
 			return nil
 		}
 		s, edits, newest := l.snapshotLocked(n), l.edits, n == len(l.segments)-1
@@ -66,7 +66,7 @@ func (s snapshot) edit(edit func(*iam.HistoryEntry) bool) (b []byte, used usage,
 	all, err := s.entries()
 	s.computing.begin()
 	defer s.computing.end()
-	used = usage{}
+	used = newUsage()
 	for i := 0; i < len(all) && err == nil; i++ {
 		e := &all[i]
 		if s.isTrimmed(*e) {

@@ -41,32 +41,42 @@ func accountOf(e *iam.HistoryEntry) iam.AccountID {
 	return e.Actor.Account()
 }
 
-// usage is a number of bytes for each account. A nil usage is unknown. That of a file has a key for each account that
-// [forEachAffected] reports, also without bytes.
-type usage map[iam.AccountID]int64
+// sizes is a number of bytes for each account. Nil sizes are unknown.
+type sizes map[iam.AccountID]int64
+
+// usage describes the entries of a file. It is unknown while bytes is nil.
+type usage struct {
+	bytes      sizes // with a key for each account that [forEachAffected] reports, also without bytes
+	affectsAll bool
+}
+
+func newUsage() usage { return usage{bytes: sizes{}} }
 
 // appendEntry encodes an entry and counts its bytes.
-func (u usage) appendEntry(b []byte, e *iam.HistoryEntry) ([]byte, error) {
+func (u *usage) appendEntry(b []byte, e *iam.HistoryEntry) ([]byte, error) {
 	longer, err := wire.AppendHistory(b, *e)
 	if err != nil {
 		return b, fmt.Errorf("history: %w", err)
 	}
-	u[accountOf(e)] += int64(len(longer) - len(b))
-	forEachAffected(e, func(account iam.AccountID) { u[account] += 0 })
+	u.bytes[accountOf(e)] += int64(len(longer) - len(b))
+	if forEachAffected(e, func(account iam.AccountID) { u.bytes[account] += 0 }) {
+		u.affectsAll = true
+	}
 	return longer, nil
 }
 
-func (u usage) add(more usage) {
-	if u == nil {
+func (u *usage) add(more usage) {
+	if u.bytes == nil {
 		return
 	}
-	for account, size := range more {
-		u[account] += size
+	for account, size := range more.bytes {
+		u.bytes[account] += size
 	}
+	u.affectsAll = u.affectsAll || more.affectsAll
 }
 
 // covers reports whether u has at least the bytes of part, for each account.
-func (u usage) covers(part usage) bool {
+func (u sizes) covers(part sizes) bool {
 	for account, size := range part {
 		if size > u[account] {
 			return false
@@ -76,7 +86,7 @@ func (u usage) covers(part usage) bool {
 }
 
 // overlaps reports whether an account has bytes in both.
-func (u usage) overlaps(other usage) bool {
+func (u sizes) overlaps(other sizes) bool {
 	for account, size := range other {
 		if size > 0 && u[account] > 0 {
 			return true
@@ -95,17 +105,18 @@ func (l *Log) isFullLocked() bool {
 
 // excess returns by how much each account exceeds its share. It is nil unless the log is full and all files are measured.
 // The caller holds the lock.
-func (l *Log) excess() usage {
+func (l *Log) excess() sizes {
 	if !l.isFullLocked() {
 		return nil
 	}
-	used := usage{}
+	total := newUsage()
 	for i := range l.segments {
-		if l.segments[i].usage == nil {
+		if l.segments[i].usage.bytes == nil {
 			return nil
 		}
-		used.add(l.segments[i].usage)
+		total.add(l.segments[i].usage)
 	}
+	used := total.bytes
 	free := l.retention.Size - l.retention.Size/headroom
 	accounts := slices.SortedFunc(maps.Keys(used), func(a, b iam.AccountID) int { return cmp.Compare(used[a], used[b]) })
 	for i, account := range accounts {
@@ -121,6 +132,44 @@ func (l *Log) excess() usage {
 type Trim struct {
 	Index iam.Index `json:"index"`
 	Time  iam.Time  `json:"time"`
+}
+
+func newerTrim(a, b Trim) Trim {
+	if b.Index > a.Index {
+		return b
+	}
+	return a
+}
+
+// mergeTrims returns a new map with the newer trim of each account.
+func mergeTrims(a, b map[iam.AccountID]Trim) map[iam.AccountID]Trim {
+	all := map[iam.AccountID]Trim{}
+	maps.Copy(all, a)
+	for account, t := range b {
+		all[account] = newerTrim(all[account], t)
+	}
+	return all
+}
+
+// convertTrims returns a new map with each trim converted, and without the zero results.
+func convertTrims(trims map[iam.AccountID]Trim, to func(Trim) Trim) map[iam.AccountID]Trim {
+	all := map[iam.AccountID]Trim{}
+	for account, t := range trims {
+		if converted := to(t); converted != (Trim{}) {
+			all[account] = converted
+		}
+	}
+	return all
+}
+
+// keepAfter returns a conversion that removes the trims up to an index.
+func keepAfter(index iam.Index) func(Trim) Trim {
+	return func(t Trim) Trim {
+		if t.Index <= index {
+			return Trim{}
+		}
+		return t
+	}
 }
 
 // Trimmed returns the index and the time of an account's [Trim], and zeros if the account has none.
@@ -154,7 +203,7 @@ func (l *Log) listUnmeasured() (all []iam.Index) {
 		return nil
 	}
 	for i := range l.segments {
-		if l.segments[i].usage == nil {
+		if l.segments[i].usage.bytes == nil {
 			all = append(all, l.segments[i].prevIndex)
 		}
 	}
@@ -170,6 +219,7 @@ func (l *Log) chooseTrims() (files []iam.Index, err error) {
 	if excess == nil {
 		return nil, nil
 	}
+	var lost Losses
 	var unread Trim // the end of the newest file whose entries are unknown
 	segments := slices.Clone(l.segments)
 	for i, f := range segments[:len(segments)-1] {
@@ -178,12 +228,12 @@ func (l *Log) chooseTrims() (files []iam.Index, err error) {
 			unread = end
 		}
 		n, exists := l.findLocked(f.prevIndex)
-		if !exists || !excess.overlaps(f.usage) {
+		if !exists || !excess.overlaps(f.usage.bytes) {
 			continue
 		}
 		s := l.snapshotLocked(n)
 		l.mu.Unlock()
-		failed := s.chooseTrims(excess, trims)
+		failed := s.chooseTrims(excess, trims, &lost)
 		l.mu.Lock()
 		if platform.IsShortage(failed) { // a trim in a later file would remove this file's entries without counting them
 			return nil, failed
@@ -191,19 +241,19 @@ func (l *Log) chooseTrims() (files []iam.Index, err error) {
 		if failed != nil {
 			unread = end
 		}
-		if len(trims) > 0 && unread.Index > trims[lossKey(everyAccount)].Index { // the trims also apply to that file, after its repair
-			trims[lossKey(everyAccount)] = unread
+		if len(trims) > 0 { // the trims also apply to that file, after its repair
+			lost.OfAll = newerTrim(lost.OfAll, unread)
 		}
 		files, err = append(files, f.prevIndex), errors.Join(err, failed)
 	}
 	if l.edits != edits { // the indexes may be those of other entries now
 		return nil, err
 	}
-	return files, errors.Join(err, l.raiseTrimmed(trims))
+	return files, errors.Join(err, l.raiseTrimmed(trims, lost))
 }
 
-// chooseTrims adds entries to trims, and subtracts their sizes from excess, while their accounts have an excess.
-func (s snapshot) chooseTrims(excess usage, trims map[iam.AccountID]Trim) error {
+// chooseTrims adds entries to trims and lost, and subtracts their sizes from excess, while their accounts have an excess.
+func (s snapshot) chooseTrims(excess sizes, trims map[iam.AccountID]Trim, lost *Losses) error {
 	all, err := s.entries()
 	var b []byte
 	for i := 0; i < len(all) && err == nil; i++ {
@@ -211,7 +261,7 @@ func (s snapshot) chooseTrims(excess usage, trims map[iam.AccountID]Trim) error 
 			b, err = wire.AppendHistory(b[:0], all[i])
 			excess[account] -= int64(len(b))
 			trims[account] = Trim{all[i].Index, all[i].Time}
-			forEachAffected(&all[i], func(affected iam.AccountID) { trims[lossKey(affected)] = trims[account] })
+			lost.add(&all[i])
 		}
 	}
 	return err
@@ -223,35 +273,29 @@ func (l *Log) adoptGaps(p Part) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if p.Behind > l.lastIndex {
-		return l.resetLocked(p.Behind, p.Trimmed)
+		return l.resetLocked(p.Behind, p.Trimmed, p.Losses)
 	}
-	trims := maps.Clone(p.Trimmed)
-	maps.DeleteFunc(trims, func(_ iam.AccountID, t Trim) bool { return t.Index <= l.lastIndex })
-	return l.raiseTrimmed(trims)
+	isNew := keepAfter(l.lastIndex)
+	return l.raiseTrimmed(convertTrims(p.Trimmed, isNew), p.Losses.convert(isNew))
 }
 
-// raiseTrimmed stores the trims that are newer than the present ones, and drops those of accounts from before the log begins. The
-// caller holds the lock.
-func (l *Log) raiseTrimmed(trims map[iam.AccountID]Trim) error {
-	all := map[iam.AccountID]Trim{}
-	begin, _ := l.rangeLocked()
-	for _, from := range []map[iam.AccountID]Trim{l.trimmed, trims} {
-		for account, t := range from {
-			if t.Index > all[account].Index && (t.Index > begin || isCoverageKey(account)) {
-				all[account] = t
-			}
-		}
+// raiseTrimmed stores the losses and trims that are newer than the present ones, and drops the trims from before the log begins. The
+// losses come first, because a trim hides entries. The caller holds the lock.
+func (l *Log) raiseTrimmed(trims map[iam.AccountID]Trim, lost Losses) error {
+	if err := l.saveLosses(l.losses.merge(lost)); err != nil {
+		return err
 	}
-	return l.saveTrimmed(all)
+	begin, _ := l.rangeLocked()
+	return l.saveTrimmed(convertTrims(mergeTrims(l.trimmed, trims), keepAfter(begin)))
 }
 
 // rewindTrimmed prevents the trims from hiding the entries that will be written after an index. The caller holds the lock.
 func (l *Log) rewindTrimmed(to iam.Index) error {
-	all := maps.Clone(l.trimmed)
-	for account, t := range all {
-		all[account] = Trim{min(t.Index, to), t.Time}
+	rewind := func(t Trim) Trim { return Trim{min(t.Index, to), t.Time} }
+	if err := l.saveTrimmed(convertTrims(l.trimmed, rewind)); err != nil {
+		return err
 	}
-	return l.saveTrimmed(all)
+	return l.saveLosses(l.losses.convert(rewind))
 }
 
 func (l *Log) trimmedPath() string { return filepath.Join(l.dir, "trimmed.json") }
@@ -260,12 +304,8 @@ func (l *Log) saveTrimmed(all map[iam.AccountID]Trim) error {
 	if maps.Equal(all, l.trimmed) {
 		return nil
 	}
-	b, err := json.Marshal(all)
-	if err == nil {
-		err = l.progress.Write(l.trimmedPath(), b)
-	}
-	if err != nil {
-		return fmt.Errorf("history: %w", err)
+	if err := l.saveJSON(l.trimmedPath(), all); err != nil {
+		return err
 	}
 	l.trimmed = all
 	l.publishNewestTrim()
@@ -273,16 +313,33 @@ func (l *Log) saveTrimmed(all map[iam.AccountID]Trim) error {
 }
 
 func (l *Log) loadTrimmed() error {
-	l.trimmed = nil
-	b, err := os.ReadFile(l.trimmedPath())
+	l.trimmed, l.losses = nil, Losses{}
+	err := errors.Join(l.loadJSON(l.trimmedPath(), &l.trimmed), l.loadJSON(l.lossesPath(), &l.losses))
+	l.publishNewestTrim()
+	return err
+}
+
+func (l *Log) saveJSON(path string, value any) error {
+	b, err := json.Marshal(value)
+	if err == nil {
+		err = l.progress.Write(path, b)
+	}
+	if err != nil {
+		return fmt.Errorf("history: %w", err)
+	}
+	return nil
+}
+
+// loadJSON does nothing if the file is missing.
+func (l *Log) loadJSON(path string, value any) error {
+	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return fmt.Errorf("history: %w", err)
 	}
-	if err := json.Unmarshal(b, &l.trimmed); err != nil {
-		return fmt.Errorf("history: %s is damaged: %w; remove the folder %s, and the node copies the history from the other nodes", l.trimmedPath(), err, l.dir)
+	if err := json.Unmarshal(b, value); err != nil {
+		return fmt.Errorf("history: %s is damaged: %w; remove the folder %s, and the node copies the history from the other nodes", path, err, l.dir)
 	}
-	l.publishNewestTrim()
 	return nil
 }
