@@ -262,6 +262,15 @@ func TestPastAccessTellsUsersWithTheSamePoliciesApart(t *testing.T) {
 		"its condition names one": func(w *world) {
 			w.putBucket("photos", withElement(denial, `"Principal":"*","Condition":{"StringEquals":{"aws:username":"bob"}}`))
 		},
+		"one is disabled": func(w *world) {
+			w.propose(iam.UpdateUser{User: iam.Ref{Account: account, Kind: iam.KindUser, Name: "bob"}, Status: iam.Inactive})
+		},
+		"an own Deny has a condition on the name": func(w *world) {
+			personal := withElement(denial, `"Condition":{"StringEquals":{"aws:username":"bob"}}`)
+			for _, user := range []string{"ann", "bob", "cleo"} {
+				w.must(w.root, "PutUserPolicy", "UserName", user, "PolicyName", "not-bob", "PolicyDocument", personal)
+			}
+		},
 		"one has a boundary": func(w *world) {
 			boundary := w.must(w.root, "CreatePolicy", "PolicyName", "limit", "PolicyDocument", allow("iam:GetUser", "*")).text("Arn")
 			w.must(w.root, "PutUserPermissionsBoundary", "UserName", "bob", "PermissionsBoundary", boundary)
@@ -277,4 +286,25 @@ func TestPastAccessTellsUsersWithTheSamePoliciesApart(t *testing.T) {
 			w.wantPast(w.root, worldBegan, "user ann 24-25 read:all", "user cleo 24-25 read:all")
 		})
 	}
+}
+
+func TestPastAccessFollowsEachOfSeveralEqualUsers(t *testing.T) {
+	w := newWorld(t)
+	reads := allow("s3:GetObject s3:GetObjectVersion", "arn:aws:s3:::photos/*")
+	denial := deny("s3:GetObject s3:GetObjectVersion", "arn:aws:s3:::photos/*")
+	w.putGroup("red", reads)
+	w.putGroup("blue", reads)
+	w.putUser("ann", []string{"red"})
+	w.putUser("bob", []string{"red"})
+	w.putUser("cleo", []string{"blue"})
+	w.putUser("dan", nil, reads)
+	for _, policy := range []string{withElement(denial, principalOf("bob")), withElement(denial, `"Principal":"*"`), ""} {
+		w.pass(oneDay)
+		w.putBucket("photos", policy)
+	}
+	w.pass(oneDay)
+	w.wantPast(w.root, worldBegan,
+		"group blue 24-26 read:all", "group blue 27-28 read:all", "group red 24-26 read:all", "group red 27-28 read:all",
+		"user ann 24-26 red", "user ann 27-28 red", "user bob 24-25 red", "user bob 27-28 red",
+		"user cleo 24-26 blue", "user cleo 27-28 blue", "user dan 24-26 read:all", "user dan 27-28 read:all")
 }

@@ -63,7 +63,8 @@ func ListPastAccess(c *call.Call) (*v1.PastAccess, error) {
 		answer.Notes = append(answer.Notes, earlierLevelNote)
 	}
 	defer c.RenewTimeout()()
-	answer.Principals = w.rows.describe(c, present.bucket)
+	rows := w.rows // the copy frees the private view
+	answer.Principals = rows.describe(c, present.bucket)
 	return answer, nil
 }
 

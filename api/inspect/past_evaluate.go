@@ -19,10 +19,10 @@ import (
 // addOutsiders adds the rows that follow from the bucket's record alone.
 func (w *pastWalk) addOutsiders(from, to iam.Time) {
 	a := w.audience
-	w.rows.add(rowKey{kind: "everyone"}, w.rows.internAnswers(a.question.OfEveryone(), nil, w.isPolicyHidden()), "", from, to)
-	w.rows.add(rowKey{kind: v1.AllUsers}, w.evaluateGroup("", from), "", from, to)
+	w.rows.add(rowKey{kind: "everyone"}, w.rows.internAnswers(a.question.OfEveryone(), nil, w.isPolicyHidden()), from, to)
+	w.rows.add(rowKey{kind: v1.AllUsers}, w.evaluateGroup("", from), from, to)
 	for _, x := range listExternalAccess(w.Call, a.question, a.record) {
-		w.rows.add(rowKey{kind: x.Kind, name: x.Name}, w.rows.intern(x.Access), "", from, to)
+		w.rows.add(rowKey{kind: x.Kind, name: x.Name}, w.rows.intern(x.Access), from, to)
 	}
 	_, isRecorded := w.View.Bucket(a.bucket)
 	switch {
@@ -35,50 +35,66 @@ func (w *pastWalk) addOutsiders(from, to iam.Time) {
 
 func (w *pastWalk) isPolicyHidden() bool { return !bucket.SeesBucket(w.Call, w.audience.record) }
 
-// addPrincipal adds the rows of a principal, whose access can end within the time.
-func (w *pastWalk) addPrincipal(ref iam.Ref, id iam.UniqueID, from, to iam.Time) {
-	w.Now = from
-	a, x := w.audience, newAccessor(w.Call, ref)
-	r := a.relate(&x)
-	if !r.direct && !r.member && !a.bucketPolicy.General || a.isLinkElsewhere(&x) {
-		return
-	}
-	who := w.resolve(ref)
-	if who == nil {
-		return
-	}
-	key := rowKey{kind: x.Kind, name: x.Name, user: x.User, resource: x.Resource, id: id}
-	mayBeMember := x.user != nil && (!r.direct || x.user.Role != "")
-	for _, start := range listStarts(who, from, min(to, w.last)) {
-		has := w.evaluate(ref, who, start)
-		var groups []string
-		if has != nil && mayBeMember {
-			groups = w.findExplainingGroups(x.user, has, start)
-		}
-		for _, name := range groups {
-			member := key
-			member.through = name
-			w.rows.add(member, withoutStatements, "", start, to)
-		}
-		if has != nil && len(groups) == 0 {
-			w.addOwnRow(key, ref, has, start, to)
-		}
-		to = start
+// finding is the access of a principal from a time on.
+type finding struct {
+	from   iam.Time
+	has    *pastAccess // nil: none
+	groups []string    // see findExplainingGroups
+}
+
+// addPrincipal adds the rows of a principal's open period.
+func (w *pastWalk) addPrincipal(p *pastPrincipal, from iam.Time) {
+	x, to := newAccessor(w.Call, p.ref), p.to
+	key := rowKey{kind: x.Kind, name: x.Name, user: x.User, resource: x.Resource, id: p.id}
+	for _, f := range w.examine(&x, from, to) {
+		w.addFinding(p, key, f, to)
+		to = f.from
 	}
 }
 
-func (w *pastWalk) addOwnRow(key rowKey, ref iam.Ref, has *pastAccess, from, to iam.Time) {
+// examine returns the access of a principal in a time, newest first, because it can expire. It is empty if no policy connects the
+// principal with the bucket.
+func (w *pastWalk) examine(x *accessor, from, to iam.Time) (all []finding) {
+	w.Now = from
+	a := w.audience
+	r := a.relate(x)
+	if !r.direct && !r.member && !a.bucketPolicy.General || a.isLinkElsewhere(x) {
+		return nil
+	}
+	who := w.resolve(x.ref)
+	if who == nil {
+		return nil
+	}
+	mayBeMember := x.user != nil && (!r.direct || x.user.Role != "")
+	for _, start := range listStarts(who, from, min(to, w.last)) {
+		f := finding{from: start, has: w.evaluate(x.ref, who, start)}
+		if f.has != nil && mayBeMember {
+			f.groups = w.findExplainingGroups(x.user, f.has, start)
+		}
+		all = append(all, f)
+	}
+	return all
+}
+
+func (w *pastWalk) addFinding(p *pastPrincipal, key rowKey, f finding, to iam.Time) {
+	for _, name := range f.groups {
+		key.through = name
+		w.rows.addTo(&p.rows, pastRow{key, withoutStatements, "", f.from, to})
+	}
+	if f.has == nil || len(f.groups) > 0 {
+		return
+	}
 	trust := ""
-	switch ref.Kind {
+	switch p.ref.Kind {
 	case iam.KindRole:
-		role, _ := w.View.Role(ref.Account, ref.Name)
+		role, _ := w.View.Role(p.ref.Account, p.ref.Name)
 		trust = describeTrust(w.Node.Document(policy.Trust, role.Trust))
 	case iam.KindGroup:
-		if g, _ := w.View.Group(ref.Account, ref.Name); g.DN != "" {
-			w.rows.addUnknown("members of "+g.DN+" who have no user", from, to)
+		if g, _ := w.View.Group(p.ref.Account, p.ref.Name); g.DN != "" {
+			w.rows.addUnknown("members of "+g.DN+" who have no user", f.from, to)
 		}
 	}
-	w.rows.add(key, has, trust, from, to)
+	w.rows.addTo(&p.rows, pastRow{key, f.has, trust, f.from, to})
 }
 
 // describeTrust returns a line for each principal of a trust policy, with its conditions.
@@ -180,27 +196,6 @@ func (w *pastWalk) evaluate(ref iam.Ref, who *authz.Identity, at iam.Time) *past
 		w.classes[string(class)] = has
 	}
 	return has
-}
-
-// maxPastClasses bounds the memory if each user has other policies.
-const maxPastClasses = 1000
-
-// findClass returns a key that is equal for local users whom no relevant policy tells apart. then is the identity at some time. The key
-// is valid until the next call.
-func (w *pastWalk) findClass(who, then *authz.Identity) (key []byte, hasClass bool) {
-	a, u := w.audience, who.User
-	isLocal := u != nil && who.ServiceAccount == nil && who.Role == nil && u.Role == "" && u.DN == ""
-	if !isLocal || !a.uniform || a.named[who.Principal.ARN] || u.Boundary != "" || len(u.DenyGroups)+len(u.DenyUsers) > 0 {
-		return nil, false
-	}
-	w.class = w.class[:0]
-	for i, p := range who.Policies.Identity {
-		if !a.scopes.of(p.Document).Uniform {
-			return nil, false
-		}
-		w.class = appendTexts(w.class, p.Name, p.Document, then.Policies.Identity[i].Document)
-	}
-	return w.class, true
 }
 
 // groupAccess is the access of a group from one time to another, between which none of its policies expires.

@@ -20,8 +20,8 @@ const maxPastRows = 200_000
 
 // pastRows collects the rows of a list of past access, newest first.
 type pastRows struct {
-	all      []*pastRow
-	earliest map[rowKey]*pastRow
+	all    []*pastRow
+	shared map[rowKey]*openRows // of the rows that belong to no record
 
 	byContent map[string]*pastAccess
 	byAnswers map[string]*pastAccess // nil for answers without access
@@ -51,26 +51,40 @@ type pastAccess struct {
 var withoutStatements = new(pastAccess)
 
 func newPastRows() pastRows {
-	return pastRows{earliest: map[rowKey]*pastRow{}, byContent: map[string]*pastAccess{}, byAnswers: map[string]*pastAccess{}}
+	return pastRows{shared: map[rowKey]*openRows{}, byContent: map[string]*pastAccess{}, byAnswers: map[string]*pastAccess{}}
 }
 
-// add adds a period before the others with its key, or extends the first of them. It does nothing if has is nil.
-func (r *pastRows) add(key rowKey, has *pastAccess, trust string, from, to iam.Time) {
+// openRows has the earliest row of each key of one principal, as long as an earlier period can extend it.
+type openRows []*pastRow
+
+// add is addTo for a row that belongs to no record. It does nothing if has is nil.
+func (r *pastRows) add(key rowKey, has *pastAccess, from, to iam.Time) {
 	if has == nil {
 		return
 	}
-	if next := r.earliest[key]; next != nil && next.from <= to && next.access == has && next.trust == trust {
-		next.from = min(next.from, from)
-		next.to = max(next.to, to)
-		return
+	if r.shared[key] == nil {
+		r.shared[key] = new(openRows)
 	}
-	row := &pastRow{key, has, trust, from, to}
-	r.earliest[key] = row
-	r.all = append(r.all, row)
+	r.addTo(r.shared[key], pastRow{key, has, "", from, to})
+}
+
+// addTo adds a period before the others with its key, or extends the first of them.
+func (r *pastRows) addTo(open *openRows, row pastRow) {
+	for _, next := range *open {
+		if next.rowKey == row.rowKey && next.from <= row.to && next.access == row.access && next.trust == row.trust {
+			next.from = min(next.from, row.from)
+			next.to = max(next.to, row.to)
+			return
+		}
+	}
+	added := new(row)
+	*open = slices.DeleteFunc(*open, func(next *pastRow) bool { return next.rowKey == row.rowKey || next.from > row.to })
+	*open = append(*open, added)
+	r.all = append(r.all, added)
 }
 
 func (r *pastRows) addUnknown(what string, from, to iam.Time) {
-	r.add(rowKey{kind: v1.UnknownAccess, name: what}, withoutStatements, "", from, to)
+	r.add(rowKey{kind: v1.UnknownAccess, name: what}, withoutStatements, from, to)
 }
 
 // intern returns the shared form of some access, or nil if that allows nothing. It modifies reaches.
@@ -152,10 +166,17 @@ func (r *pastRows) describe(c *call.Call, bucket string) []v1.PastAccessor {
 		has.reaches = withFilePermissions(c, bucket, has.reaches)
 	}
 	all := make([]v1.PastAccessor, len(r.all))
+	times := map[iam.Time]string{}
+	format := func(t iam.Time) string {
+		if times[t] == "" {
+			times[t] = formatPrecise(t)
+		}
+		return times[t]
+	}
 	for i, x := range r.all {
 		all[i] = v1.PastAccessor{
 			Kind: x.kind, Name: x.name, ID: x.id, User: x.user, Resource: x.resource, Through: x.through,
-			From: formatPrecise(x.from), To: formatPrecise(x.to), Access: x.access.reaches,
+			From: format(x.from), To: format(x.to), Access: x.access.reaches,
 		}
 		if x.trust != "" {
 			all[i].Trusted = strings.Split(x.trust, "\n")

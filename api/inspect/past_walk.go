@@ -5,7 +5,6 @@ package inspect
 
 import (
 	"cmp"
-	"iter"
 	"maps"
 	"path"
 	"reflect"
@@ -25,19 +24,35 @@ type pastWalk struct {
 	builder  *state.Builder
 	audience *audience // of the view, once the walk has reached the period
 
-	open       map[authz.Record]iam.Time // the time from which each principal is already evaluated; empty until the period is reached
-	dependents map[authz.Record]records  // the principals that were ever made from a record
-	undone     []iam.Time                // of the changes, descending
+	principals []*pastPrincipal // empty until the period is reached
+	byRecord   map[authz.Record]*pastPrincipal
+	dependents map[authz.Record]principalSet // the principals that were ever made from a record
+	undone     []iam.Time                    // of the changes, descending
 	erased     erasures
 
 	groups      map[string]groupAccess // in the view
 	classes     map[string]*pastAccess // for the audience; see findClass
 	class       []byte
+	peers       map[string]*peers // see findPeers
+	version     int               // counts the changes of other records than users
 	rows        pastRows
 	evaluations int
 }
 
-type records map[authz.Record]bool
+// pastPrincipal is what the walk knows of the principal that a record stands for in the view.
+type pastPrincipal struct {
+	record authz.Record
+	exists bool
+	ref    iam.Ref
+	id     iam.UniqueID
+	to     iam.Time // the time from which it is already evaluated
+
+	peers *peers  // nil if it has none
+	arn   iam.ARN // only with peers
+	rows  openRows
+}
+
+type principalSet map[*pastPrincipal]bool
 
 // The principals without a record of their own.
 var (
@@ -61,8 +76,8 @@ func recordOf(ref iam.Ref) authz.Record {
 
 func newPastWalk(c call.Call, present *audience, p period) *pastWalk {
 	return &pastWalk{
-		Call: &c, period: p, builder: c.View.Edit(), audience: present, open: map[authz.Record]iam.Time{},
-		dependents: map[authz.Record]records{}, groups: map[string]groupAccess{}, rows: newPastRows(),
+		Call: &c, period: p, builder: c.View.Edit(), audience: present, byRecord: map[authz.Record]*pastPrincipal{},
+		dependents: map[authz.Record]principalSet{}, groups: map[string]groupAccess{}, peers: map[string]*peers{}, rows: newPastRows(),
 	}
 }
 
@@ -79,16 +94,17 @@ func (w *pastWalk) undo(e *iam.HistoryEntry, at iam.Time) error {
 		return err
 	}
 	affected, affectsAll := w.findAffected(former)
-	closing := maps.Keys(affected)
+	changed := slices.SortedFunc(maps.Keys(affected), func(a, b *pastPrincipal) int { return cmp.Compare(a.record.Name, b.record.Name) })
+	closing := changed
 	if affectsAll {
-		closing = maps.Keys(w.open)
+		closing = w.principals
 	}
 	if err := w.closeAll(closing, at); err != nil {
 		return err
 	}
 	w.apply(former)
-	for key := range affected {
-		w.track(key, at)
+	for _, p := range changed {
+		w.track(p, at)
 	}
 	if affectsAll {
 		return w.renewAudience()
@@ -101,13 +117,12 @@ func (w *pastWalk) finish() error {
 	if err := w.begin(); err != nil {
 		return err
 	}
-	return w.closeAll(maps.Keys(w.open), w.since)
+	return w.closeAll(w.principals, w.since)
 }
 
-// closeAll follows the order of the view, in which neighbors share the processor's cache.
-func (w *pastWalk) closeAll(keys iter.Seq[authz.Record], from iam.Time) error {
-	for _, key := range slices.SortedFunc(keys, func(a, b authz.Record) int { return cmp.Compare(a.Name, b.Name) }) {
-		if err := w.close(key, from); err != nil {
+func (w *pastWalk) closeAll(principals []*pastPrincipal, from iam.Time) error {
+	for _, p := range principals {
+		if err := w.close(p, from); err != nil {
 			return err
 		}
 	}
@@ -152,6 +167,7 @@ func (w *pastWalk) apply(changes []iam.Change) {
 	if slices.ContainsFunc(changes, func(c iam.Change) bool { return c.Table() != iam.TableUsers }) {
 		clear(w.groups)
 		clear(w.audience.groups)
+		w.version++
 	}
 }
 
@@ -169,27 +185,41 @@ func (w *pastWalk) renewAudience() error {
 
 // begin opens a period for every principal, unless that is done.
 func (w *pastWalk) begin() error {
-	if len(w.open) > 0 {
+	if len(w.principals) > 0 {
 		return nil
 	}
-	for ref := range listPrincipals(w.Call, "") {
-		w.track(recordOf(ref), w.until)
+	if err := w.renewAudience(); err != nil {
+		return err
 	}
-	return w.renewAudience()
+	for ref := range listPrincipals(w.Call, "") {
+		w.track(w.principalOf(recordOf(ref)), w.until)
+	}
+	return nil
+}
+
+// principalOf returns the principal of a record. A new one does not exist until it is tracked.
+func (w *pastWalk) principalOf(record authz.Record) *pastPrincipal {
+	p := w.byRecord[record]
+	if p == nil {
+		p = &pastPrincipal{record: record}
+		w.byRecord[record] = p
+		w.principals = append(w.principals, p)
+	}
+	return p
 }
 
 // findAffected returns the principals whose identities differ with the former records, and whether the access of all others can too.
-func (w *pastWalk) findAffected(former []iam.Change) (affected records, affectsAll bool) {
-	affected = records{}
+func (w *pastWalk) findAffected(former []iam.Change) (affected principalSet, affectsAll bool) {
+	affected = principalSet{}
 	for _, was := range former {
 		table, account, name := state.KeyOf(was)
 		key := authz.Record{Table: table, Account: account, Name: name}
 		switch table {
 		case iam.TableUsers, iam.TableGroups, iam.TableRoles, iam.TableServiceAccounts:
-			affected[key] = true
+			affected[w.principalOf(key)] = true
 		case iam.TablePolicies, iam.TableLevels:
 		default:
-			affected[rootUser] = true
+			affected[w.principalOf(rootUser)] = true
 			affectsAll = affectsAll || !isSameForAll(was, w.View.Inverse(was))
 		}
 		if len(w.dependents[key]) == 0 || len(former) == 1 && w.isUnrelated(was, w.View.Inverse(was)) {
@@ -197,8 +227,8 @@ func (w *pastWalk) findAffected(former []iam.Change) (affected records, affectsA
 		}
 		for dependent := range w.dependents[key] {
 			affected[dependent] = true
-			if dependent.Table == iam.TableGroups { // its members may have been spared the change that has attached the policy
-				maps.Copy(affected, w.dependents[dependent])
+			if dependent.record.Table == iam.TableGroups { // its members may have been spared the change that has attached the policy
+				maps.Copy(affected, w.dependents[dependent.record])
 			}
 		}
 	}
@@ -258,26 +288,30 @@ func (w *pastWalk) findPrincipal(key authz.Record) (ref iam.Ref, id iam.UniqueID
 }
 
 // track opens a period of a principal that ends at a time, and notes the records that it depends on.
-func (w *pastWalk) track(key authz.Record, to iam.Time) {
-	ref, _, exists := w.findPrincipal(key)
-	if !exists {
-		delete(w.open, key)
+func (w *pastWalk) track(p *pastPrincipal, to iam.Time) {
+	p.ref, p.id, p.exists = w.findPrincipal(p.record)
+	p.to, p.peers = to, nil
+	if !p.exists {
 		return
 	}
-	w.open[key] = to
-	for _, r := range w.listSources(ref) {
-		if r == key || r.Table == iam.TableSettings || r.Table == iam.TableControls {
+	who, isResolved := authz.ResolveRef(w.View, p.ref)
+	if isResolved {
+		p.peers, p.arn = w.findPeers(who), who.Principal.ARN
+	}
+	for _, r := range w.listSources(p.ref, who) {
+		if r == p.record || r.Table == iam.TableSettings || r.Table == iam.TableControls {
 			continue
 		}
 		if w.dependents[r] == nil {
-			w.dependents[r] = records{}
+			w.dependents[r] = principalSet{}
 		}
-		w.dependents[r][key] = true
+		w.dependents[r][p] = true
 	}
 }
 
-// listSources returns the records that a principal's identity is made from, or whose absence leaves the principal without one.
-func (w *pastWalk) listSources(ref iam.Ref) (all []authz.Record) {
+// listSources returns the records that a principal's identity is made from, or whose absence leaves the principal without one. who is
+// that identity, or nil.
+func (w *pastWalk) listSources(ref iam.Ref, who *authz.Identity) (all []authz.Record) {
 	if ref.Kind == iam.KindGroup {
 		g, _ := w.View.Group(ref.Account, ref.Name)
 		for _, arn := range iam.NamesUntil(g.Attached, g.AttachedUntil) {
@@ -285,7 +319,7 @@ func (w *pastWalk) listSources(ref iam.Ref) (all []authz.Record) {
 		}
 		return all
 	}
-	if who, ok := authz.ResolveRef(w.View, ref); ok {
+	if who != nil {
 		return who.Records
 	}
 	if s, ok := w.View.ServiceAccount(iam.AccessKeyID(ref.Name)); ok && ref.Kind == iam.KindServiceAccount {
@@ -303,17 +337,18 @@ func (w *pastWalk) listSources(ref iam.Ref) (all []authz.Record) {
 }
 
 // close evaluates the open period of a principal, which has begun at a time.
-func (w *pastWalk) close(key authz.Record, from iam.Time) error {
-	to, isOpen := w.open[key]
-	if !isOpen {
+func (w *pastWalk) close(p *pastPrincipal, from iam.Time) error {
+	switch {
+	case !p.exists:
 		return nil
+	case p.record == outsiders:
+		w.addOutsiders(from, p.to)
+	case w.isLikePeers(p):
+		w.addAsPeer(p, from)
+	default:
+		w.addPrincipal(p, from)
 	}
-	w.open[key] = from
-	if key == outsiders {
-		w.addOutsiders(from, to)
-	} else if ref, id, exists := w.findPrincipal(key); exists {
-		w.addPrincipal(ref, id, from, to)
-	}
+	p.to = from
 	w.evaluations++
 	if w.evaluations > maxPastEvaluations || len(w.rows.all) > maxPastRows {
 		return errTooManyChanges
