@@ -24,6 +24,32 @@ func (w *world) forgotten() map[iam.Forgotten]bool {
 	return all
 }
 
+// slowErasure applies an erasure only after it was asked three times.
+type slowErasure struct {
+	*memory
+	polls int
+}
+
+func (h *slowErasure) ErasedThrough() iam.Index {
+	h.polls++
+	if h.polls < 3 {
+		return h.index - 1
+	}
+	return h.index
+}
+
+func TestForgetWaitsForTheErasure(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.alice()
+	w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")
+	history := &slowErasure{memory: w.store}
+	w.server.node.History = history
+	if a := w.forgetOf(w.root, "user/alice"); a.status != 200 || history.polls != 3 || a.header.Get("X-Doorward-Warnings") != "" {
+		t.Errorf("after %d polls: %d %v", history.polls, a.status, a.header)
+	}
+}
+
 func TestADeletedUserIsForgotten(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -143,6 +143,8 @@ func (m *memory) Propose(_ context.Context, e iam.Envelope) (iam.Result, error) 
 
 func (m *memory) Reach() (behind, to iam.Index) { return 0, m.index }
 
+func (m *memory) ErasedThrough() iam.Index { return m.index }
+
 func (m *memory) Trimmed(account iam.AccountID) (iam.Index, iam.Time) {
 	return m.trimmed[account].Index, m.trimmed[account].Time
 }

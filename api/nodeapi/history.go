@@ -33,6 +33,8 @@ type History interface {
 	// Select is Backward for the changes that a query selects, and possibly others. It takes time only for these, and ends with an
 	// error when ctx is done.
 	Select(ctx context.Context, before iam.Index, q topic.Query) iter.Seq2[iam.HistoryEntry, error]
+	// ErasedThrough returns the index up to which the node has applied all requests to erase something from the history.
+	ErasedThrough() iam.Index
 	// Oldest returns the time of the oldest change, or zero if there is none.
 	Oldest() iam.Time
 }
