@@ -62,8 +62,16 @@ func redactRecord(r *audit.Record, account iam.AccountID) {
 		r.User = ""
 	}
 	if slices.Contains(r.Accounts, account) && r.Parameters["RoleArn"] == "" && r.Parameters["Account"] == "" { // the call may concern other accounts too
-		r.Parameters = nil
+		r.Parameters = keepBucket(r)
 	}
+}
+
+// keepBucket returns only the bucket's name from the parameters of a transfer, which both owners know, and nothing of another call.
+func keepBucket(r *audit.Record) map[string]string {
+	if r.Action != v1.AssignBucket.Pattern {
+		return nil
+	}
+	return map[string]string{v1.BucketName.Name: r.Parameters[v1.BucketName.Name]}
 }
 
 // A sequence number counts the calls of all accounts, so markers are encrypted.
