@@ -36,8 +36,7 @@ func TestAnAccessAuditorAsksWhoCould(t *testing.T) {
 	b.press("Buckets")
 	b.visit("#/buckets/data/access")
 	b.run(`const day = await patiently("the first day", () => document.querySelector("[aria-label='First day (UTC)']"));
-		day.type = "text"; // no whole day of this store can be answered
-		day.value = %s;
+		[day.value, document.querySelector("[aria-label='Time of the first day (UTC)']").value] = %s.slice(0, -1).slice(0, 23).split("T");
 		day.dispatchEvent(new Event("change"))`, then)
 	b.see("zoe")
 }

@@ -84,17 +84,17 @@ func TestTheAccessTabListsAPastPeriod(t *testing.T) {
 	b.visit("#/buckets/photos/access")
 	b.run(`await patiently("text", () => top().innerText.includes("Export"))`)
 	s.doorward(t, "user", "delete", "zoe", "--cascade")
-	enter := func(day, want string) string {
+	enter := func(day, clock, want string) string {
 		t.Helper()
 		return b.run(`const field = document.querySelector("[aria-label='First day (UTC)']");
 			field.value = %s;
+			document.querySelector("[aria-label='Time of the first day (UTC)']").value = %s;
 			field.dispatchEvent(new Event("change"));
 			await patiently("text", () => top().innerText.includes(%s));
-			return top().innerText`, day, want).(string)
+			return top().innerText`, day, clock, want).(string)
 	}
-	earliest := regexp.MustCompile(`answered is (\S+Z)`).FindStringSubmatch(enter("2020-03-01", "The earliest time"))
-	b.run(`document.querySelector("[aria-label='First day (UTC)']").type = "text"`) // no whole day of this store can be answered
-	if text := enter(earliest[1], "No list has members"); !strings.Contains(text, "zoe") || !strings.Contains(text, "readonly 1") {
+	earliest := regexp.MustCompile(`answered is (\S+)T(\S+)Z`).FindStringSubmatch(enter("2020-03-01", "", "The earliest time"))
+	if text := enter(earliest[1], earliest[2], "No list has members"); !strings.Contains(text, "zoe") || !strings.Contains(text, "readonly 1") {
 		t.Errorf("the deleted user is missing: %s", text)
 	}
 	if file := b.exported(); !strings.Contains(file, `"user","zoe"`) || !strings.Contains(file, `"note",`) {

@@ -27,15 +27,27 @@ const kinds = ["read", "write", "delete", "list", "administer"];
 export const maySeePast = () => may("doorward:ReadAccountAudit");
 
 /**
+ * Returns the fields for one end of a period: a day, and optionally a time of that day.
+ * @param {string} label
+ * @param {string} end
+ * @param {() => void} onchange
+ */
+function endFields(label, end, onchange) {
+  const day = element("input", { type: "date", "aria-label": `${end} day (UTC)`, max: "9999-12-31", onchange });
+  const time = element("input", { type: "time", "aria-label": `Time of the ${end.toLowerCase()} day (UTC)`, step: "1" });
+  time.addEventListener("change", () => day.value && onchange());
+  const read = () => day.value && time.value ? `${day.value}T${time.value.padEnd(8, ":00")}Z` : day.value;
+  return { fields: [element("label", { class: "note" }, label, day), time], read };
+}
+
+/**
  * Returns the fields for a period, which is not set until it has a first day.
  * @param {() => void} onchange
  */
 export function periodFields(onchange) {
-  const since = element("input", { type: "date", "aria-label": "First day (UTC)", max: "9999-12-31", onchange });
-  const until = element("input", { type: "date", "aria-label": "Last day (UTC)", max: "9999-12-31", onchange });
-  const fields = element("span", { class: "buttons" },
-    element("label", { class: "note" }, "From ", since), element("label", { class: "note" }, "to ", until));
-  const read = () => since.value ? { since: since.value, ...(until.value && { until: until.value }) } : undefined;
+  const since = endFields("From ", "First", onchange), until = endFields("to ", "Last", onchange);
+  const fields = element("span", { class: "buttons" }, since.fields, until.fields);
+  const read = () => since.read() ? { since: since.read(), ...(until.read() && { until: until.read() }) } : undefined;
   return { fields, read };
 }
 
@@ -89,7 +101,7 @@ export async function pastAccess(place, period) {
       [row.kind, row.name || "", row.from, row.to, ...kinds.map((kind) => exportReach(row, kind)), describe(row)]);
     const columns = ["kind", "name", "from", "to", ...kinds, "details"].map((title) => title.toUpperCase());
     const noted = notes.map((text) => ["note", ...columns.slice(2).map(() => ""), text]);
-    save(`access-${place.split("/")[0]}-${period.since}.csv`, csvOf(columns, [...lines, ...noted]));
+    save(`access-${place.split("/")[0]}-${period.since.slice(0, 10)}.csv`, csvOf(columns, [...lines, ...noted]));
   };
   return [
     principals.length > mostShown && element("p", { class: "warning" },
