@@ -147,6 +147,31 @@ func TestASearchGetsTheTimeFromWhichReadsAreComplete(t *testing.T) {
 	}
 }
 
+func TestASearchGetsTheTimeAtWhichTheLoggingOfReadsHasEnded(t *testing.T) {
+	t.Parallel()
+	w, since := newReadLogWorld(t)
+	w.withAccount("physics")
+	w.want(w.logReads(w.root, "photos", false), 200, "")
+	ended := since.ISO() + " " + iam.At(w.now()).ISO()
+	w.pass(time.Hour)
+	want := func(situation, query, want string) {
+		t.Helper()
+		q := w.mustJSON(w.root, "GET", "/v1/access-log"+query, "")["query"].(map[string]any)
+		if got := fmt.Sprint(q["reads_since"], " ", q["reads_until"]); got != want {
+			t.Errorf("%s: %s, want %s", situation, got, want)
+		}
+	}
+	later := "since=" + iam.At(w.now().Add(-time.Minute)).ISO()
+	want("all buckets", "", ended)
+	want("all buckets in a later period", "?"+later, "<nil> <nil>")
+	want("the bucket in a later period", "?bucket=photos&"+later, ended)
+	w.mustJSON(w.root, "PUT", "/v1/buckets/photos", `{"account":"physics"}`)
+	w.mustJSON(w.root, "DELETE", "/v1/accounts/physics?cascade=true&take_buckets=true&keep_rules=true", "")
+	want("after two changes of the owner", "?bucket=photos", ended)
+	w.want(w.logReads(w.root, "photos", true), 200, "")
+	want("when it is on again", "?bucket=photos", iam.At(w.now()).ISO()+" <nil>")
+}
+
 // reportingHosts are sidecars with fixed reports.
 type reportingHosts struct {
 	nodeapi.NoSidecars

@@ -156,7 +156,7 @@ func (s *step) drop(account iam.AccountID, table iam.Table, name string) {
 		// if buckets are shared.
 		if s.view.Level() >= iam.RetiredAccountLevel || s.view.Has(iam.FlagSharedBuckets) {
 			b, _ := s.view.Bucket(name)
-			s.put(iam.Change{Bucket: &iam.Bucket{Name: name, Account: s.view.Store().Account, Backend: b.Backend, Frozen: b.Frozen, LogsReadsSince: b.LogsReadsSince}})
+			s.put(iam.Change{Bucket: b.TakenOver(s.view.Store().Account)})
 			return
 		}
 		s.delete(table, "", name)

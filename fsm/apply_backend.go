@@ -56,7 +56,7 @@ func omitMain(backend string) string {
 
 // writeBucket writes the record of a bucket, which the caller must own. An existing bucket retains its placement.
 func (s *step) writeBucket(b *iam.Bucket, logsReads bool) *iam.Error {
-	b.LogsReadsSince = s.findReadLogStart(b.Name, logsReads)
+	s.setReadLogTimes(b, logsReads)
 	if old, exists := s.view.Bucket(b.Name); exists {
 		b.Backend, b.Frozen = old.Backend, old.Frozen
 	}

@@ -22,14 +22,19 @@ func (s *step) logsReads(name string) bool {
 	return exists && b.LogsReadsSince != 0
 }
 
-// findReadLogStart returns the [iam.Bucket.LogsReadsSince] of a bucket after the command. No command supplies the time, because a
-// restored time would claim reads that were never logged.
-func (s *step) findReadLogStart(name string, isOn bool) iam.Time {
-	if !isOn {
-		return 0
+// setReadLogTimes sets the times of a bucket's logging of reads after the command. No command supplies them, because a restored time
+// would claim reads that were never logged.
+func (s *step) setReadLogTimes(b *iam.Bucket, isOn bool) {
+	old, exists := s.view.Bucket(b.Name)
+	if !exists {
+		old = new(iam.Bucket)
 	}
-	if b, exists := s.view.Bucket(name); exists && b.LogsReadsSince != 0 {
-		return b.LogsReadsSince
+	switch wasOn := old.LogsReadsSince != 0; {
+	case isOn == wasOn:
+		b.LogsReadsSince, b.LoggedReadsFrom, b.LoggedReadsUntil = old.LogsReadsSince, old.LoggedReadsFrom, old.LoggedReadsUntil
+	case isOn:
+		b.LogsReadsSince, b.LoggedReadsFrom, b.LoggedReadsUntil = s.clock(), 0, 0
+	default:
+		b.LogsReadsSince, b.LoggedReadsFrom, b.LoggedReadsUntil = 0, old.LogsReadsSince, s.clock()
 	}
-	return s.clock()
 }

@@ -9,5 +9,13 @@ type SetReadLogging struct {
 
 func (SetReadLogging) command() {}
 
+// TakenOver returns the record of a bucket after an account has taken it from a deleted owner.
+func (b *Bucket) TakenOver(by AccountID) *Bucket {
+	return &Bucket{
+		Name: b.Name, Account: by, Backend: b.Backend, Frozen: b.Frozen,
+		LogsReadsSince: b.LogsReadsSince, LoggedReadsFrom: b.LoggedReadsFrom, LoggedReadsUntil: b.LoggedReadsUntil,
+	}
+}
+
 // ReadLogSupport is in the [GatewayStatus.Settings] of a gateway that logs reads by [Bucket.LogsReadsSince].
 const ReadLogSupport = "read_log"

@@ -1,6 +1,7 @@
 package bucket
 
 import (
+	"cmp"
 	"strconv"
 
 	"github.com/doorward/doorward/api/call"
@@ -62,17 +63,19 @@ func listLogBuckets(v *state.View) (names []string) {
 	return names
 }
 
-// FindReadLogStart returns since when the reads of a bucket are logged without interruption, or zero. The logging may have been off
-// in the part of the history that a restore of the store has discarded.
-func FindReadLogStart(v *state.View, b *iam.Bucket) iam.Time {
-	if b.LogsReadsSince == 0 {
-		return 0
+// FindReadLogPeriod returns the last period in which the reads of a bucket were logged without interruption. since is zero if there is
+// none, and until is zero while the logging is on. It may have been off in the part of the history that a restore of the store has
+// discarded, so since can be after until.
+func FindReadLogPeriod(v *state.View, b *iam.Bucket) (since, until iam.Time) {
+	since = cmp.Or(b.LogsReadsSince, b.LoggedReadsFrom)
+	if since == 0 {
+		return 0, 0
 	}
-	return max(b.LogsReadsSince, v.Store().Began)
+	return max(since, v.Store().Began), b.LoggedReadsUntil
 }
 
 func formatReadLogStart(c *call.Call, b *iam.Bucket) string {
-	if since := FindReadLogStart(c.View, b); since != 0 {
+	if since, until := FindReadLogPeriod(c.View, b); since != 0 && until == 0 {
 		return since.ISO()
 	}
 	return ""

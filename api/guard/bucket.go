@@ -39,7 +39,7 @@ func (g *guard) bucket(e *effect.Effect) error {
 			return errNoRule
 		}
 		return g.need(g.onBucket("s3:CreateBucket", &iam.Bucket{Name: is.Name, Account: own}))
-	case *is == (iam.Bucket{Name: is.Name, Account: unrecorded.Account, Backend: was.Backend, Frozen: was.Frozen, LogsReadsSince: was.LogsReadsSince}) && g.isBeingDeleted(was.Account) && g.need(onAccount("doorward:DeleteAccount", g.View, was.Account)) == nil:
+	case *is == *was.TakenOver(unrecorded.Account) && g.isBeingDeleted(was.Account) && g.need(onAccount("doorward:DeleteAccount", g.View, was.Account)) == nil:
 		return nil
 	case was.Account != is.Account, was.CreateRequest != is.CreateRequest, r.Deletes(), e.Aspect == effect.Exists && is.Policy == "" && is.LogsReadsSince == 0, choosesBackend:
 		if err := g.need(query{permission: "doorward:AssignBucket", on: bucketTarget(is.Name)}); err != nil {

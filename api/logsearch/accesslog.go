@@ -1,6 +1,7 @@
 package logsearch
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -54,20 +55,29 @@ func AuthorizeLogSearch(c *call.Call) (*v1.AccessLogPage, error) {
 		return authorizeFollowing(c, q)
 	}
 	if q.Marker == "" {
-		describeReadLogging(c, &q)
+		describeReadLogging(c, &q, iam.At(since))
 	}
 	return &v1.AccessLogPage{Query: q, Notes: listLogNotes(c, &q)}, nil
 }
 
-// describeReadLogging sets since when the store makes gateways log the reads that a query selects.
-func describeReadLogging(c *call.Call, q *v1.AccessLogQuery) {
-	var since iam.Time
+// describeReadLogging sets when the store has made gateways log the reads that a query selects. A query of all buckets ignores those
+// whose logging had ended before its start.
+func describeReadLogging(c *call.Call, q *v1.AccessLogQuery, start iam.Time) {
+	var since, until iam.Time
 	if q.Bucket == "" {
 		for b := range c.View.BucketsWithin(q.Account, "") {
-			since = max(since, bucket.FindReadLogStart(c.View, b))
+			switch on, off := bucket.FindReadLogPeriod(c.View, b); {
+			case off == 0:
+				since = max(since, on)
+			case off >= start:
+				since, until = max(since, on), min(cmp.Or(until, off), off)
+			}
 		}
 	} else if b, exists := c.View.Bucket(q.Bucket); exists && b.Account == q.Account {
-		since = bucket.FindReadLogStart(c.View, b)
+		since, until = bucket.FindReadLogPeriod(c.View, b)
+	}
+	if until != 0 {
+		q.ReadsUntil = until.Go().UTC().Format(time.RFC3339Nano)
 	}
 	if since == 0 {
 		return
@@ -91,7 +101,7 @@ func authorizeFollowing(c *call.Call, q v1.AccessLogQuery) (*v1.AccessLogPage, e
 		page.Notes = listLogNotes(c, &q)
 	}
 	if q.Bucket != "" {
-		describeReadLogging(c, &page.Query)
+		describeReadLogging(c, &page.Query, c.Now)
 	}
 	return page, nil
 }

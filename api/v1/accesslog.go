@@ -169,9 +169,11 @@ type AccessLogQuery struct {
 	After string `json:"after,omitempty"` // if set, it replaces Since, Until and Marker
 
 	// ReadsSince is when the logging of reads was turned on for Bucket or, without one, last for any bucket of the account. Every
-	// gateway that serves at ReadsComplete has received that change. Both are empty if it is off.
+	// gateway that serves at ReadsComplete has received that change. Both are empty if it was never on.
 	ReadsSince    string `json:"reads_since,omitempty"`
 	ReadsComplete string `json:"reads_complete,omitempty"`
+	// ReadsUntil is when it was turned off again: for Bucket or, without one, first for any bucket since the start of the period.
+	ReadsUntil string `json:"reads_until,omitempty"`
 }
 
 // AccessLogPage is one page of a search. A page with a marker can be short or empty.

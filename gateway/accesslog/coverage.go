@@ -104,9 +104,17 @@ func (s *search) findUnloggedReads(ctx context.Context, running map[string]*stat
 	}
 	logged := listLogged(all, s.query.Bucket)
 	slices.SortFunc(all, func(a, b period) int { return cmp.Or(cmp.Compare(a.Gateway, b.Gateway), a.Started.Compare(b.Started)) })
+	afterOff := make([]period, len(all))
 	for i := range all {
-		s.limitToUnlogged(&all[i], logged)
+		afterOff[i] = s.limitToUnlogged(&all[i], logged)
 	}
+	s.addUnlogged(all)
+	s.addUnlogged(afterOff)
+	return nil
+}
+
+// addUnlogged adds a gap for the incomplete periods, which are sorted by gateway and start.
+func (s *search) addUnlogged(all []period) {
 	for i := 0; i < len(all); i++ {
 		p := all[i]
 		if p.isComplete {
@@ -119,12 +127,13 @@ func (s *search) findUnloggedReads(ctx context.Context, running map[string]*stat
 			s.gaps = append(s.gaps, v1.AccessLogGap{Reason: v1.GapReadsOff, From: from, To: p.to, Type: v1.EventRead, Gateway: p.Gateway})
 		}
 	}
-	return nil
 }
 
 // limitToUnlogged shortens a period to the time in which its process may have omitted reads: those of the buckets that the settings of
-// any gateway have listed, and those that the store's setting selects.
-func (s *search) limitToUnlogged(p *period, listed []string) {
+// any gateway have listed, and those that the store's setting selects. It returns the further time in which the process omitted
+// them because that setting was turned off.
+func (s *search) limitToUnlogged(p *period, listed []string) (afterOff period) {
+	afterOff = period{status: p.status, isComplete: true}
 	lacksListed := slices.ContainsFunc(listed, func(bucket string) bool { return !hasBucket(p.Reads, bucket) })
 	switch {
 	case s.readsComplete == "", lacksListed && s.query.Bucket == "":
@@ -132,10 +141,23 @@ func (s *search) limitToUnlogged(p *period, listed []string) {
 	case hasBucket(p.Reads, cmp.Or(s.query.Bucket, "*")):
 		p.isComplete = true
 	case p.FollowsStore:
+		if !s.readsUntil.IsZero() {
+			afterOff = p.cutBefore(s.readsUntil)
+		}
 		end := max(s.readsComplete, formatTime(p.OlderSidecarUntil))
 		p.to = min(cmp.Or(p.to, end), end)
 		p.isComplete = end <= formatTime(p.Started)
 	}
+	return afterOff
+}
+
+// cutBefore returns the part of a period from a time on, which is complete if it is empty.
+func (p *period) cutBefore(start time.Time) period {
+	rest := *p.status
+	if rest.Started.Before(start) {
+		rest.Started = start
+	}
+	return period{status: &rest, to: p.to, isComplete: p.to != "" && p.to <= formatTime(start)}
 }
 
 // listLogged returns the buckets whose reads were logged in any period, or only the given bucket if it is one of them.

@@ -41,6 +41,8 @@ type cursor struct {
 	// Stored is a digest of the statuses at the last complete listing, and Listed is its time. That time only determines gaps.
 	Stored string    `json:"stored"`
 	Listed time.Time `json:"listed"`
+	// Restores has a digest of each record of a restore that the follower knows.
+	Restores []string `json:"restores,omitempty"`
 }
 
 // progress is the part of one process's batches that a follower has read.

@@ -44,6 +44,9 @@ func (s *search) follow(ctx context.Context, page *v1.AccessLogPage) error {
 	if err := p.readWriters(ctx, now); err != nil { // before the listing, which then has all that they report
 		return err
 	}
+	if err := p.findNewRestores(ctx); err != nil {
+		return err
+	}
 	today := now.Format(time.DateOnly)
 	stored := fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, today, p.running, p.stopped)))
 	switch unread := p.at.listUnreadDates(); {
@@ -132,6 +135,33 @@ func (p *poll) readWriters(ctx context.Context, now time.Time) error {
 		p.stopped[writerOf(path.Base(key))] = true
 	}
 	return err
+}
+
+// findNewRestores reports each restore once that was recorded after the first poll.
+func (p *poll) findNewRestores(ctx context.Context) error {
+	keys, err := p.log.objects.List(ctx, restoredPrefix, false)
+	if err != nil {
+		return err
+	}
+	known := p.at.Restores
+	p.at.Restores = nil
+	for _, key := range keys {
+		digest := fmt.Sprintf("%.4x", sha256.Sum256([]byte(key)))
+		p.at.Restores = append(p.at.Restores, digest)
+		if p.isFirst || slices.Contains(known, digest) {
+			continue
+		}
+		record, err := p.log.readStatus(ctx, key)
+		if ignoreNotFound(err) != nil {
+			return err
+		}
+		gap := v1.AccessLogGap{Reason: v1.GapUnreadable, From: formatTime(p.at.Listed)}
+		if record != nil {
+			gap = record.restoreGap()
+		}
+		p.gaps = append(p.gaps, gap)
+	}
+	return nil
 }
 
 // findExpired reports the days that were deleted before the follower has read them.

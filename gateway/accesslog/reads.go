@@ -48,7 +48,7 @@ func (l *Log) recordOlderSidecar(at time.Time) {
 
 // describeReads sets whether the reads of the query's bucket are logged now.
 func (s *search) describeReads(page *v1.AccessLogPage) {
-	if s.query.Bucket != "" && s.query.ReadsSince != "" {
+	if s.query.Bucket != "" && s.query.ReadsSince != "" && s.query.ReadsUntil == "" {
 		page.Reads, page.ReadsSince = true, s.query.ReadsSince
 	}
 }

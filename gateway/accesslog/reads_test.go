@@ -80,6 +80,38 @@ func TestReadsAreCompleteOnceEveryGatewayHasTheSetting(t *testing.T) {
 	}
 }
 
+func TestASearchHasAGapAfterTheLoggingOfReadsHasEnded(t *testing.T) {
+	t.Parallel()
+	w := newWorld()
+	start := func(name string, reads ...string) *Log {
+		return w.startWith(Config{Gateway: name, Reads: reads}, defaultLimits)
+	}
+	current, early, listed := start("current"), start("early"), start("listed", "photos")
+	w.pass(4 * time.Hour)
+	mustStop(t, early)
+	w.pass(4 * time.Hour)
+	late := start("late")
+	w.pass(time.Hour)
+	mustStop(t, late)
+	mustStop(t, listed)
+
+	q := everything(physics, 10)
+	q.Bucket, q.Since = "photos", "2026-12-02T01:30:00Z"
+	q.ReadsSince, q.ReadsComplete, q.ReadsUntil = "2026-12-02T00:00:00Z", "2026-12-02T01:00:00Z", "2026-12-02T04:00:00Z"
+	page, err := current.Search(t.Context(), q)
+	if err != nil || page.Reads || page.ReadsSince != "" {
+		t.Fatalf("%+v, %v", page, err)
+	}
+	want := []string{"reads-not-logged current 2026-12-02T04", "reads-not-logged late 2026-12-02T06 2026-12-02T07"}
+	if got := slices.Sorted(slices.Values(listGaps(page.Gaps))); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	q.Until = "2026-12-02T03:00:00Z"
+	if _, gaps := searchAll(t, current, q); len(gaps) > 0 {
+		t.Errorf("a period in which the logging was on has the gaps %q", listGaps(gaps))
+	}
+}
+
 func TestOnlyOptionalReadsHaveABudget(t *testing.T) {
 	t.Parallel()
 	const reads = 5000 // about 8 MB when compressed

@@ -183,9 +183,13 @@ func (s *search) findRestores(ctx context.Context) error {
 	for _, record := range records {
 		if record == nil {
 			s.addGap(v1.AccessLogGap{Reason: v1.GapUnreadable, From: s.since})
-		} else if to := formatTime(record.Replaced); s.overlaps(formatTime(record.StoredTo.Add(-longestRequest)), to) {
-			s.gaps = append(s.gaps, v1.AccessLogGap{Reason: v1.GapRestored, From: formatTime(record.StoredTo), To: to, Gateway: record.Gateway})
+		} else if gap := record.restoreGap(); s.overlaps(formatTime(record.StoredTo.Add(-longestRequest)), gap.To) {
+			s.gaps = append(s.gaps, gap)
 		}
 	}
 	return nil
+}
+
+func (s *status) restoreGap() v1.AccessLogGap {
+	return v1.AccessLogGap{Reason: v1.GapRestored, From: formatTime(s.StoredTo), To: formatTime(s.Replaced), Gateway: s.Gateway}
 }

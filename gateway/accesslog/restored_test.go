@@ -171,3 +171,18 @@ func TestARestoreWithTheStateDirectoryIsRecordedOnce(t *testing.T) {
 	}
 	g.wantGaps("after the retention", g.log)
 }
+
+func TestAFollowerReportsARestoreOnce(t *testing.T) {
+	t.Parallel()
+	g := newRestorable(t)
+	g.work()
+	backup := maps.Clone(g.objects)
+	f := startFollower(t, g.log, 10)
+	g.work() // the follower is away, and never gets this event
+	g.objects = backup
+	g.work()
+	f.want(g.log, "after the restore", "a restored")
+	g.work()
+	f.want(g.log, "later", "a")
+	startFollower(t, g.log, 10).want(g.log, "a new follower", "")
+}

@@ -18,7 +18,8 @@ func newBucketLogReads(a *app) *cobra.Command {
 		Long: `Make the gateways write the downloads and listings of a bucket to the access log, which
 doorward activity searches. The setting stays if the bucket changes its owner.
 
-A gateway also logs the reads of the buckets in its setting access_log.reads.`,
+A gateway also logs the reads of the buckets in its setting access_log.reads. The gateway of
+doorward dev logs all reads.`,
 		Example: `  doorward bucket log-reads payroll on`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			bucket, isOn := parseBucketName(args[0]), args[1] == "on"
@@ -27,7 +28,7 @@ A gateway also logs the reads of the buckets in its setting access_log.reads.`,
 			}
 			logged, meta, err := client.Do(ctx, c, v1.SetReadLogging, v1.ReadLogging{Enabled: &isOn}, v1.BucketName.Is(bucket))
 			if !isOn {
-				return a.done(meta, err, "read logging off", bucket, "bucket %s: reads are logged only by gateways that list it in access_log.reads", bucket)
+				return a.done(meta, err, "read logging off", bucket, "bucket %s: reads are logged only by gateways that list it in access_log.reads, and by `doorward dev`", bucket)
 			}
 			if err := a.done(meta, err, "read logging on", bucket, "bucket %s: reads are logged since %s", bucket, logged.Since); err != nil {
 				return err
