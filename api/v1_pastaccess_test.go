@@ -308,3 +308,14 @@ func TestPastAccessFollowsEachOfSeveralEqualUsers(t *testing.T) {
 		"user ann 24-26 red", "user ann 27-28 red", "user bob 24-25 red", "user bob 27-28 red",
 		"user cleo 24-26 blue", "user cleo 27-28 blue", "user dan 24-26 read:all", "user dan 27-28 read:all")
 }
+
+func TestPastAccessHasTheChangesOfAnInlinePolicy(t *testing.T) {
+	w := newWorld(t)
+	w.putUser("ann", nil)
+	for _, bucket := range []string{"videos", "photos", "music", "videos", "*", "music"} {
+		document := allow("s3:GetObject s3:GetObjectVersion", "arn:aws:s3:::"+bucket+"/*")
+		w.must(w.root, "PutUserPolicy", "UserName", "ann", "PolicyName", "project", "PolicyDocument", document)
+		w.pass(oneDay)
+	}
+	w.wantPast(w.root, worldBegan, "user ann 25-26 read:all", "user ann 28-29 read:all")
+}

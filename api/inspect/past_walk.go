@@ -86,6 +86,9 @@ func (w *pastWalk) undo(e *iam.HistoryEntry, at iam.Time) error {
 	w.undone = append(w.undone, at)
 	w.erased.add(e, w.Caller.Account, at)
 	former := w.listFormer(e)
+	if len(former) == 1 && w.isAboutOtherBuckets(former[0].User) {
+		return w.Context.Err()
+	}
 	if at > w.last || len(former) == 0 {
 		w.apply(former)
 		return w.Context.Err()
@@ -156,6 +159,29 @@ func (w *pastWalk) concerns(was *iam.Change) bool {
 		owner := state.AccountOf(was) // empty for the deletion of a service account
 		return state.DecidesAccess(table) && cmp.Or(owner, w.Caller.Account) == w.Caller.Account
 	}
+}
+
+// isAboutOtherBuckets reports whether a former user differs from the view's only in inline policies that do not cover the bucket. The
+// view then retains the newer record, which it may share with the store.
+func (w *pastWalk) isAboutOtherBuckets(was *iam.User) bool {
+	if was == nil {
+		return false
+	}
+	is, exists := w.View.User(was.Account, was.Name)
+	if !exists {
+		return false
+	}
+	narrow := func(u iam.User) *iam.User {
+		all := u.Inline
+		u.Inline = nil
+		for _, p := range all {
+			if w.audience.scopes.of(p.Document).Covers(w.audience.bucket) {
+				u.Inline = append(u.Inline, p)
+			}
+		}
+		return &u
+	}
+	return reflect.DeepEqual(narrow(*was), narrow(*is))
 }
 
 func (w *pastWalk) apply(changes []iam.Change) {
