@@ -34,10 +34,12 @@ export const maySeePast = () => may("doorward:ReadAccountAudit");
  */
 function endFields(label, end, onchange) {
   const day = element("input", { type: "date", "aria-label": `${end} day (UTC)`, max: "9999-12-31", onchange });
-  const time = element("input", { type: "time", "aria-label": `Time of the ${end.toLowerCase()} day (UTC)`, step: "1" });
+  const name = `Time of the ${end.toLowerCase()} day (UTC)`;
+  const time = element("input", { type: "time", "aria-label": name, step: "1" });
   time.addEventListener("change", () => day.value && onchange());
   const read = () => day.value && time.value ? `${day.value}T${time.value.padEnd(8, ":00")}Z` : day.value;
-  return { fields: [element("label", { class: "note" }, label, day), time], read };
+  const fields = [element("label", { class: "note" }, label, day), element("label", { class: "note" }, "at ", time)];
+  return { fields, read };
 }
 
 /**
