@@ -86,10 +86,10 @@ func TestTheAccessTabListsAPastPeriod(t *testing.T) {
 	s.doorward(t, "user", "delete", "zoe", "--cascade")
 	enter := func(day, clock, want string) string {
 		t.Helper()
-		return b.run(`const field = document.querySelector("[aria-label='First day (UTC)']");
-			field.value = %s;
+		return b.run(`const first = document.querySelector("[aria-label='First day (UTC)']");
+			first.value = %s;
 			document.querySelector("[aria-label='Time of the first day (UTC)']").value = %s;
-			field.dispatchEvent(new Event("change"));
+			first.dispatchEvent(new Event("change"));
 			await patiently("text", () => top().innerText.includes(%s));
 			return top().innerText`, day, clock, want).(string)
 	}
