@@ -6,6 +6,7 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/authz"
+	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 )
@@ -42,6 +43,38 @@ func TestAUserWithInheritedRestrictionsSharesNoEvaluation(t *testing.T) {
 		_, hasClass := w.findClass(who, who)
 		if hasPeers, want := w.findPeers(who) != nil, u.Name == "plain"; hasClass != want || hasPeers != want {
 			t.Errorf("%s has a class: %t, peers: %t", u.Name, hasClass, hasPeers)
+		}
+	}
+}
+
+func TestAUserWhoseAccessDependsOnTheTimeHasNoPeers(t *testing.T) {
+	const (
+		account = iam.FirstAccount
+		reads   = `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*"}}`
+	)
+	until := func(group string, end iam.Time) []iam.Until[string] {
+		return []iam.Until[string]{{Name: group, Expires: end}}
+	}
+	inline := []iam.InlinePolicy{{Name: "reads", Document: reads}}
+	for name, row := range map[string]struct {
+		user     iam.User
+		hasPeers bool
+	}{
+		"a lasting membership":                {iam.User{Groups: []string{"staff"}}, true},
+		"an irrelevant membership ends":       {iam.User{GroupsUntil: until("chess", 5000)}, true},
+		"a membership ends within the period": {iam.User{GroupsUntil: until("staff", 5000)}, false},
+		"it ends in the first second":         {iam.User{GroupsUntil: until("staff", 1500)}, false},
+		"an own policy ends":                  {iam.User{Inline: []iam.InlinePolicy{{Name: "reads", Document: policy.Until(iam.Time(5000).ISO(), reads)}}}, false},
+	} {
+		u := &row.user
+		u.Account, u.Name, u.Path, u.ID, u.Status = account, "ann", "/", "AIDAann", iam.Active
+		c := &call.Call{}
+		c.View = state.Empty().Apply(1, []iam.Change{{Group: &iam.Group{Account: account, Name: "staff", Path: "/", Inline: inline}}, {User: u}})
+		c.Caller.Account = account
+		a := &audience{Call: c, bucket: "photos", scopes: scopes{}, groups: map[string]relevance{}, hidden: func(iam.Ref) bool { return false }}
+		who, _ := authz.ResolveRef(c.View, u.Ref())
+		if got := newPastWalk(*c, a, period{1000, 9000, 9000}).findPeers(who) != nil; got != row.hasPeers {
+			t.Errorf("%s: has peers: %t", name, got)
 		}
 	}
 }
