@@ -18,16 +18,18 @@ var headlines = []struct {
 	ours, theirs cell
 }{
 	{"CPU time to verify and authorize a signed request, with 1,000 statements", "MinIO's libraries", cell{"requests", "end to end; 1000 statements", cpuTime}, cell{"requests", "minio-go signer, then minio/pkg policy; 1000 statements", cpuTime}},
-	{"CPU time of a decision over the Unix socket, with 100 statements", "OPA", cell{"decision", "Doorward's sidecar", cpuTime}, cell{"decision", "OPA's server", cpuTime}},
-	{"IAM changes on three nodes, from 128 clients", "etcd with authentication", cell{"write", "Doorward API, 128 writers", "rate"}, cell{"write", "etcd with authentication, 128 writers", "rate"}},
-	{"median time from killing the leader to the next write", "etcd", cell{"failover", "leader killed, until a write", "p50"}, cell{"failover/etcd", "etcd's leader killed, until its next write", "p50"}},
+	{"CPU time of a decision over the Unix socket, with 100 statements", "OPA", cell{"decision", "CPU time", "Doorward"}, cell{"decision", "CPU time", "OPA"}},
+	{"IAM changes on three nodes, from 128 clients", "etcd, a connection for each client", cell{"write", changes, "Doorward"}, cell{"write", changes, "etcd"}},
+	{"the same", "etcd, 32 shared connections", cell{"write", changes, "Doorward"}, cell{"write", changes, "etcd, shared"}},
+	{"median time from killing the leader to the next write", "etcd", cell{"failover/etcd", outage, "Doorward"}, cell{"failover/etcd", outage, "etcd"}},
 	{"whole stack: CPU time of a 4 KiB download", "MinIO", cell{"stack/32", "GET of 4 KiB", "built-in"}, cell{"stack/32", "GET of 4 KiB", "MinIO"}},
-	{"whole stack: CPU time of a versioned delete", "MinIO", cell{versioned, "versioned DELETE of 4 KiB", "built-in"}, cell{versioned, "versioned DELETE of 4 KiB", "MinIO"}},
+	{"whole stack: CPU time of a versioned delete", "MinIO", cell{"stack/32", "versioned DELETE of 4 KiB", "built-in"}, cell{"stack/32", "versioned DELETE of 4 KiB", "MinIO"}},
 }
 
 const (
-	cpuTime   = "processor time"
-	versioned = "stack/32/versioned"
+	cpuTime = "processor time"
+	changes = "CreateUser, 128 writers"
+	outage  = "median time until a write"
 )
 
 // cell is a figure in bench/measurements. The name of its table begins with that of the file.

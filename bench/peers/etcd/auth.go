@@ -8,12 +8,19 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Authenticate enables authentication, and reconnects as a user whose role can write only the keys of the doors. etcd then checks a
-// token and that permission for each put.
-func (c *Cluster) Authenticate(ctx context.Context) error {
-	const writer = "writer"
-	admin, password := c.clients[0], rand.Text()
-	for _, name := range []string{"root", writer} { // etcd requires a root user
+// The users. etcd requires a root user.
+const root, writer = "root", "writer"
+
+// enableAuthentication adds a writer whose role can write only the keys of the doors. etcd then checks a token and that permission
+// for each put.
+func (c *Cluster) enableAuthentication(ctx context.Context, leader string) error {
+	admin, err := c.connect(leader, root)
+	if err != nil {
+		return err
+	}
+	defer admin.Close()
+	password := rand.Text()
+	for _, name := range []string{root, writer} {
 		if _, err := admin.RoleAdd(ctx, name); err != nil {
 			return err
 		}
@@ -31,22 +38,15 @@ func (c *Cluster) Authenticate(ctx context.Context) error {
 	if _, err := admin.AuthEnable(ctx); err != nil {
 		return err
 	}
-	c.name = Authenticated
-	for i := range c.clients {
-		if err := signIn(&c.clients[i], writer, password); err != nil {
-			return err
-		}
-	}
-	return signIn(&c.follower, writer, password)
+	c.password = password
+	return nil
 }
 
-// signIn replaces a client with one of a user.
-func signIn(client **clientv3.Client, user, password string) error {
-	anonymous := *client
-	signed, err := clientv3.New(clientv3.Config{Endpoints: anonymous.Endpoints(), DialTimeout: 5 * time.Second, Username: user, Password: password})
-	if err != nil {
-		return err
+// connect signs in as a user, if authentication has been enabled.
+func (c *Cluster) connect(address, user string) (*clientv3.Client, error) {
+	config := clientv3.Config{Endpoints: []string{address}, DialTimeout: 5 * time.Second}
+	if c.password != "" {
+		config.Username, config.Password = user, c.password
 	}
-	*client = signed
-	return anonymous.Close()
+	return clientv3.New(config)
 }

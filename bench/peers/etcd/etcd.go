@@ -26,18 +26,21 @@ const nodes = 3
 // valueSize is the length of what is written: that of the entry that makes a user.
 const valueSize = 160
 
-// The names of the doors before and after [Cluster.Authenticate].
-const Plain, Authenticated = "etcd", "etcd with authentication"
+// The names of the doors.
+const OwnConnections, SharedConnections = "etcd", "etcd, shared"
+
+// Shared is the number of connections that the writers of [Cluster.SharedDoor] share.
+const Shared = 32
 
 // keyPrefix begins each key that a door writes.
 const keyPrefix = "bench-"
 
 // Cluster is a running etcd.
 type Cluster struct {
-	Version string
-	name    string // of its doors
-	runs    []*process.Process
-	clients []*clientv3.Client // to the leader
+	Version  string
+	password string // of all users; empty until authentication is enabled
+	runs     []*process.Process
+	clients  []*clientv3.Client // to the leader
 
 	follower *clientv3.Client
 
@@ -45,10 +48,10 @@ type Cluster struct {
 	starts    [nodes]func() (*process.Process, error)
 }
 
-// Start makes a cluster of a program in a directory, and connects so many times to its leader.
+// Start makes a cluster of a program in a directory, enables authentication, and connects so many times to its leader.
 // On error nothing is left running.
 func Start(ctx context.Context, program, dir string, connections int) (_ *Cluster, err error) {
-	c := &Cluster{name: Plain}
+	c := &Cluster{}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, c.Close())
@@ -71,7 +74,8 @@ func Start(ctx context.Context, program, dir string, connections int) (_ *Cluste
 			return process.Start(ctx, filepath.Join(dir, name+".log"), nil, program, "--name", name, "--data-dir", filepath.Join(dir, name),
 				"--listen-client-urls", "http://"+clients[i], "--advertise-client-urls", "http://"+clients[i],
 				"--listen-peer-urls", "http://"+peers[i], "--initial-advertise-peer-urls", "http://"+peers[i],
-				"--initial-cluster", members[1:], "--initial-cluster-state", "new", "--logger", "zap", "--log-level", "error")
+				"--initial-cluster", members[1:], "--initial-cluster-state", "new", "--logger", "zap", "--log-level", "error",
+				"--bcrypt-cost", "4", "--auth-token-ttl", "3600") // signing in is not measured
 		}
 		run, err := c.starts[i]()
 		if err != nil {
@@ -84,23 +88,22 @@ func Start(ctx context.Context, program, dir string, connections int) (_ *Cluste
 	if err != nil {
 		return nil, err
 	}
+	if err := c.enableAuthentication(ctx, leader); err != nil {
+		return nil, err
+	}
 	for range connections {
-		to, err := connect(leader)
+		to, err := c.connect(leader, writer)
 		if err != nil {
 			return nil, err
 		}
 		c.clients = append(c.clients, to)
 	}
-	c.follower, err = connect(clients[(slices.Index(clients[:], leader)+1)%nodes])
+	c.follower, err = c.connect(clients[(slices.Index(clients[:], leader)+1)%nodes], writer)
 	return c, err
 }
 
 // gRPC's logger can be set only before the first connection.
 func init() { grpclog.SetLoggerV2(grpclog.NewLoggerV2(discard{}, discard{}, discard{})) }
-
-func connect(address string) (*clientv3.Client, error) {
-	return clientv3.New(clientv3.Config{Endpoints: []string{address}, DialTimeout: 5 * time.Second})
-}
 
 type discard struct{}
 
@@ -110,7 +113,7 @@ func (discard) Write(b []byte) (int, error) { return len(b), nil }
 func (c *Cluster) leader(ctx context.Context, addresses []string) (leader string, err error) {
 	err = c.runs[0].Until(ctx, func() error {
 		for _, address := range addresses {
-			to, err := connect(address)
+			to, err := c.connect(address, root)
 			if err != nil {
 				return err
 			}
@@ -131,16 +134,25 @@ func (c *Cluster) leader(ctx context.Context, addresses []string) (leader string
 	return leader, err
 }
 
-// Door writes a key that is new each time.
-func (c *Cluster) Door(ctx context.Context) bench.Door { return c.newDoor(ctx, c.clients...) }
+// Door writes a key that is new each time. Each writer has its own connection, if [Start] has opened enough.
+func (c *Cluster) Door(ctx context.Context) bench.Door {
+	return newDoor(ctx, OwnConnections, c.clients...)
+}
+
+// SharedDoor is [Cluster.Door] with [Shared] connections, over which gRPC combines the requests of several writers.
+func (c *Cluster) SharedDoor(ctx context.Context) bench.Door {
+	return newDoor(ctx, SharedConnections, c.clients[:Shared]...)
+}
 
 // FollowerDoor is [Cluster.Door] at a follower.
-func (c *Cluster) FollowerDoor(ctx context.Context) bench.Door { return c.newDoor(ctx, c.follower) }
+func (c *Cluster) FollowerDoor(ctx context.Context) bench.Door {
+	return newDoor(ctx, OwnConnections, c.follower)
+}
 
-func (c *Cluster) newDoor(ctx context.Context, clients ...*clientv3.Client) bench.Door {
+func newDoor(ctx context.Context, name string, clients ...*clientv3.Client) bench.Door {
 	var n atomic.Uint64
 	run, value := rand.Text()[:6], string(make([]byte, valueSize))
-	return bench.Door{Name: c.name, Ask: func(worker int, _ uint64) error {
+	return bench.Door{Name: name, Ask: func(worker int, _ uint64) error {
 		_, err := clients[worker%len(clients)].Put(ctx, fmt.Sprintf("%s%s-%d", keyPrefix, run, n.Add(1)), value)
 		return err
 	}}

@@ -54,16 +54,13 @@ func TestWithAuthenticationOnlyTheDoorsCanWrite(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	if err := c.Authenticate(ctx); err != nil {
-		t.Fatal(err)
-	}
 	if err := errors.Join(c.Door(ctx).Ask(0, 0), c.FollowerDoor(ctx).Ask(0, 0)); err != nil {
 		t.Error(err)
 	}
 	if _, err := c.clients[0].Put(ctx, "other", ""); err == nil {
 		t.Error("the writer can write any key")
 	}
-	anonymous, err := connect(c.addresses[0])
+	anonymous, err := new(Cluster).connect(c.addresses[0], "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,12 +16,14 @@ import (
 func (c *Cluster) KillLeader(ctx context.Context) (time.Duration, error) {
 	members := make([]*clientv3.Client, nodes)
 	for i := range members {
-		to, err := connect(c.addresses[i])
+		err := poll(ctx, func(context.Context) (err error) { // a node that has just started may not accept a user yet
+			members[i], err = c.connect(c.addresses[i], root)
+			return err
+		})
 		if err != nil {
 			return 0, err
 		}
-		defer to.Close()
-		members[i] = to
+		defer members[i].Close()
 	}
 	leader, err := awaitAgreement(ctx, members)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package files runs Doorward's file server beside stock versitygw and MinIO, each with its own directory.
+// Package files runs Doorward's file server beside stock versitygw and MinIO, each on its own file system.
 package files
 
 import (
@@ -37,12 +37,13 @@ var (
 // Server is a running S3 server with one bucket.
 type Server struct {
 	*process.Process
-	behind *Server // the file server of a gateway, or nil
-	client *http.Client
-	url    string
-	key    sigv4.Credentials
-	bucket string
-	dir    string // has a folder for each bucket; only [Stacks] sets it
+	behind  *Server // the file server of a gateway, or nil
+	client  *http.Client
+	address string // of a server without TLS
+	url     string
+	key     sigv4.Credentials
+	bucket  string
+	dir     string // has a folder for each bucket; only [Stacks] sets it
 }
 
 // ReadCPUTime includes the file server behind a gateway.
@@ -71,16 +72,11 @@ func writeKey(name string) error {
 	return os.WriteFile(name, []byte(string(key.AccessKeyID)+":"+key.Secret), 0o600)
 }
 
-// StartPrivate runs `doorward-s3 --service` in a new directory, at a loopback address.
-func StartPrivate(ctx context.Context, program, dir, address string, options ...string) (*Server, error) {
+// startPrivate runs `doorward-s3 --service` at a loopback address.
+func startPrivate(ctx context.Context, program, dir, address string, options ...string) (*Server, error) {
 	env := []string{"KEY=" + string(key.AccessKeyID) + ":" + key.Secret}
 	const script = `exec "$@" <<END` + "\n$KEY\nEND" // the server reads its key from standard input
 	return startAt(ctx, dir, address, env, "sh", slices.Concat([]string{"-c", script, "sh", program, "--service"}, options, []string{address, dir})...)
-}
-
-// StartMinIO runs MinIO with one drive in a new directory, at a loopback address. It makes no connections of its own.
-func StartMinIO(ctx context.Context, program, dir, address string) (*Server, error) {
-	return startAt(ctx, dir, address, minioEnv, program, "server", "--quiet", "--address", address, "--certs-dir", dir+".certs", dir)
 }
 
 // startAt starts a server that listens on TCP, and creates its bucket.
@@ -90,11 +86,6 @@ func startAt(ctx context.Context, dir, address string, env []string, program str
 		return nil, err
 	}
 	return connect(ctx, p, "tcp", address, http.MethodPut)
-}
-
-// StartVersitygw runs versitygw with its POSIX backend in a new directory.
-func StartVersitygw(ctx context.Context, program, dir string) (*Server, error) {
-	return start(ctx, dir, versitygwEnv, program, "--quiet", "--keep-alive", "--port", dir+".sock", "posix", dir)
 }
 
 func start(ctx context.Context, dir string, env []string, program string, args ...string) (*Server, error) {
@@ -113,7 +104,7 @@ func connect(ctx context.Context, p *process.Process, network, address, method s
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, address)
 	}
-	s := &Server{Process: p, url: "http://s3", key: key, bucket: "bench"}
+	s := &Server{Process: p, address: address, url: "http://s3", key: key, bucket: "bench"}
 	s.client = &http.Client{Transport: &http.Transport{DialContext: dial, DisableCompression: true, MaxIdleConnsPerHost: MaxClients}}
 	if err := s.await(ctx, method); err != nil {
 		return nil, errors.Join(err, p.Kill())
@@ -177,3 +168,6 @@ func (s *Server) do(r *http.Request, w io.Writer) error {
 	}
 	return err
 }
+
+// Endpoint returns the URL of a server that listens on TCP without TLS.
+func (s *Server) Endpoint() string { return "http://" + s.address }

@@ -32,7 +32,8 @@ import (
 // user is not the root user of any server.
 var user = sigv4.Credentials{AccessKeyID: "alice", Secret: UserSecret}
 
-// Stacks starts complete S3 services as their users reach them: with TLS, at a loopback address, and with a user's key.
+// Stacks starts S3 services, each on a new file system. Those in this file are complete, as their users reach them: with TLS, at a
+// loopback address, and with a user's key.
 type Stacks struct {
 	dir     string
 	pemFile string // the certificate and key of all servers
@@ -42,6 +43,9 @@ type Stacks struct {
 
 // NewStacks keeps all files in dir.
 func NewStacks(dir string) (*Stacks, error) {
+	if err := checkDisk(dir); err != nil {
+		return nil, err
+	}
 	authority, err := pki.NewAuthority("bench", time.Now())
 	if err != nil {
 		return nil, err
@@ -59,7 +63,7 @@ func NewStacks(dir string) (*Stacks, error) {
 
 func (s *Stacks) keyFile() string { return filepath.Join(s.dir, "private.key") }
 
-// Close stops all processes.
+// Close stops all processes, and unmounts their file systems.
 func (s *Stacks) Close() (err error) {
 	for _, stop := range slices.Backward(s.stops) {
 		err = errors.Join(err, stop())
@@ -78,50 +82,33 @@ func (s *Stacks) start(ctx context.Context, name, address string, env []string, 
 
 // StartShared runs a store, a gateway and `doorward-s3 --shared` with options.
 func (s *Stacks) StartShared(ctx context.Context, program, name string, options ...string) (*Server, error) {
-	dir := filepath.Join(s.dir, name)
-	files, err := StartShared(ctx, program+"-s3", dir, options...)
+	files, err := s.StartPlainShared(ctx, program, name, options...)
 	if err != nil {
 		return nil, err
 	}
-	s.stops = append(s.stops, files.Kill)
-	files.dir = dir
-	return s.startFront(ctx, program, name, files, "unix://"+dir+".sock")
+	return s.startFront(ctx, program, name, files, "unix://"+files.address)
 }
 
-// StartBuiltIn runs a store, a gateway and the built-in server with options, at a loopback address as its unit does.
+// StartBuiltIn runs a store, a gateway and the built-in server with options.
 func (s *Stacks) StartBuiltIn(ctx context.Context, program, name string, options ...string) (*Server, error) {
-	files, backend, err := s.startPrivate(ctx, program, name, options...)
+	files, err := s.StartPlainBuiltIn(ctx, program, name, options...)
 	if err != nil {
 		return nil, err
 	}
-	return s.startFront(ctx, program, name, files, backend)
-}
-
-func (s *Stacks) startPrivate(ctx context.Context, program, name string, options ...string) (_ *Server, url string, _ error) {
-	dir := filepath.Join(s.dir, name)
-	address, err := freeport.Address()
-	if err != nil {
-		return nil, "", err
+	if err := writeKey(files.dir + ".key"); err != nil {
+		return nil, err
 	}
-	if err := writeKey(dir + ".key"); err != nil {
-		return nil, "", err
-	}
-	files, err := StartPrivate(ctx, program+"-s3", dir, address, options...)
-	if err != nil {
-		return nil, "", err
-	}
-	s.stops = append(s.stops, files.Kill)
-	files.dir = filepath.Join(dir, "s3")
-	return files, "http://" + address, nil
+	files.dir = filepath.Join(files.dir, "s3")
+	return s.startFront(ctx, program, name, files, files.Endpoint())
 }
 
 // startFront starts a store and a gateway, and returns when the gateway writes its access log.
 func (s *Stacks) startFront(ctx context.Context, program, name string, files *Server, backend string) (*Server, error) {
-	store, _, err := s.startStore(ctx, program, name)
+	store, err := s.startStore(ctx, program, name)
 	if err != nil {
 		return nil, err
 	}
-	gateway, err := s.startGateway(ctx, program, name, store, files, backend, "--access-log-flush-seconds", "2")
+	gateway, err := s.startGateway(ctx, program, name, store, files, backend)
 	if err != nil {
 		return nil, err
 	}
@@ -145,24 +132,24 @@ func findEvents(dir string) error {
 	return errors.Join(missing, err)
 }
 
-// startStore returns a store with the user and the access log, and a client for its root user.
-func (s *Stacks) startStore(ctx context.Context, program, name string) (*stores.Store, *client.Client, error) {
+// startStore returns a store with the user and the access log.
+func (s *Stacks) startStore(ctx context.Context, program, name string) (*stores.Store, error) {
 	store, err := stores.Start(ctx, stores.Config{Program: program, Dir: filepath.Join(s.dir, name+"-store"), Nodes: 1})
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	s.stops = append(s.stops, store.Close)
 	admin, err := store.Client(0)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if _, err := admin.EnableAccessLog(ctx, v1.AccessLogBucket); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	return store, admin, addUser(ctx, admin)
+	return store, addUser(ctx, admin)
 }
 
-func (s *Stacks) startGateway(ctx context.Context, program, name string, store *stores.Store, files *Server, backend string, options ...string) (*Server, error) {
+func (s *Stacks) startGateway(ctx context.Context, program, name string, store *stores.Store, files *Server, backend string) (*Server, error) {
 	dir := filepath.Join(s.dir, name)
 	addresses, err := freeport.Addresses(2)
 	if err != nil {
@@ -170,8 +157,8 @@ func (s *Stacks) startGateway(ctx context.Context, program, name string, store *
 	}
 	args := []string{"gateway", "--backend", backend, "--backend-key-file", dir + ".key",
 		"--listen", addresses[0], "--http", addresses[1], "--tls-certificate", s.pemFile, "--tls-key", s.keyFile(),
-		"--plain", "--nodes", store.Nodes[0].Peer, "--name", name, "--state", dir + "-state"}
-	gateway, err := s.start(ctx, name+"-gateway", addresses[0], nil, program, append(args, options...)...)
+		"--plain", "--nodes", store.Nodes[0].Peer, "--name", name, "--state", dir + "-state", "--access-log-flush-seconds", "2"}
+	gateway, err := s.start(ctx, name+"-gateway", addresses[0], nil, program, args...)
 	if err != nil {
 		return nil, err
 	}
@@ -195,9 +182,12 @@ func (s *Stacks) StartVersitygw(ctx context.Context, program string) (*Server, e
 	if err != nil {
 		return nil, err
 	}
-	objects := filepath.Join(s.dir, "versitygw")
+	objects, err := s.Mount(ctx, "versitygw")
+	if err != nil {
+		return nil, err
+	}
 	users := fmt.Appendf(nil, `{"accessAccounts":{%q:{"access":%[1]q,"secret":%q,"role":"userplus"}}}`, user.AccessKeyID, user.Secret)
-	if err := errors.Join(os.Mkdir(objects, 0o755), os.WriteFile(filepath.Join(s.dir, "users.json"), users, 0o600)); err != nil {
+	if err := os.WriteFile(filepath.Join(s.dir, "users.json"), users, 0o600); err != nil {
 		return nil, err
 	}
 	server, err := s.start(ctx, "versitygw", address, versitygwEnv, program,
@@ -209,12 +199,16 @@ func (s *Stacks) StartVersitygw(ctx context.Context, program string) (*Server, e
 }
 
 // StartMinIO runs MinIO with one drive, and a user with the policy readwrite.
-func (s *Stacks) StartMinIO(ctx context.Context, program string, env ...string) (*Server, error) {
+func (s *Stacks) StartMinIO(ctx context.Context, program string) (*Server, error) {
+	objects, err := s.Mount(ctx, "minio")
+	if err != nil {
+		return nil, err
+	}
 	address, err := freeport.Address()
 	if err != nil {
 		return nil, err
 	}
-	server, err := s.start(ctx, "minio", address, slices.Concat(minioEnv, env), program, "server", "--quiet", "--address", address, "--certs-dir", s.dir, filepath.Join(s.dir, "minio"))
+	server, err := s.start(ctx, "minio", address, minioEnv, program, "server", "--quiet", "--address", address, "--certs-dir", s.dir, objects)
 	if err != nil {
 		return nil, err
 	}

@@ -24,8 +24,8 @@ import (
 	"github.com/doorward/doorward/internal/transfer"
 )
 
-// DataPath is a stub server behind the gateway, HAProxy and nginx. Each proxy has its own process, and so does the store. The
-// gateway is the first of Ways and of TLSWays.
+// DataPath is a stub server behind the gateway and its peers. Each proxy has its own process, and so does the store. The
+// gateway is the first of Routes and of TLSRoutes.
 type DataPath struct {
 	Site
 	TLSRoutes []Route
@@ -41,7 +41,7 @@ type DataPath struct {
 	clientTLS     *tls.Config
 }
 
-// StartDataPath starts all processes, with their files in dir. On error nothing is left running.
+// StartDataPath starts the store and the gateways, with their files in dir. On error nothing is left running.
 func StartDataPath(ctx context.Context, doorward, dir string) (*DataPath, error) {
 	d := &DataPath{Site: Site{dir: dir, content: make([]byte, Largest)}, doorward: doorward, serverScheme: "http"}
 	if err := d.startAll(ctx); err != nil {
@@ -82,10 +82,7 @@ func (d *DataPath) startAll(ctx context.Context) (err error) {
 	if d.Limited, err = d.addTenant(ctx, plain, "limited", portable.Limits{Requests: 100_000}); err != nil {
 		return err
 	}
-	if err := d.awaitRoute(ctx, d.Limited); err != nil {
-		return err
-	}
-	return d.startPeers(ctx)
+	return d.awaitRoute(ctx, d.Limited)
 }
 
 // issueCertificate writes the proxies' certificate, and configures clients to require the same cipher from every proxy.

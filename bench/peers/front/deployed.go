@@ -19,9 +19,6 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 )
 
-// WithSidecar is the name of a gateway that queries a separate sidecar.
-const WithSidecar = "gateway and sidecar"
-
 // StartLoggingGateway returns a TLS route through a gateway that replicates the store itself and logs every request. All gateways
 // of the store log writes from then on.
 func (d *DataPath) StartLoggingGateway(ctx context.Context) (Route, error) {
@@ -35,9 +32,8 @@ func (d *DataPath) StartLoggingGateway(ctx context.Context) (Route, error) {
 	return d.runLoggingGateway(ctx, d.embedding("logging")...)
 }
 
-// StartLogging returns the route of [DataPath.StartLoggingGateway], and those through such a gateway with a separate sidecar,
-// the minimal proxy and nginx.
-func (d *DataPath) StartLogging(ctx context.Context) ([]Route, error) {
+// StartLoggingGateways returns the route of [DataPath.StartLoggingGateway], and one through such a gateway with a separate sidecar.
+func (d *DataPath) StartLoggingGateways(ctx context.Context) ([]Route, error) {
 	embedded, err := d.StartLoggingGateway(ctx)
 	if err != nil {
 		return nil, err
@@ -47,41 +43,38 @@ func (d *DataPath) StartLogging(ctx context.Context) ([]Route, error) {
 		return nil, err
 	}
 	beside, err := d.runLoggingGateway(ctx, "--sidecar-socket", socket, "--state", filepath.Join(d.dir, "beside"))
-	if err != nil {
-		return nil, err
-	}
-	beside.Name, beside.sidecarCPUTime = WithSidecar, d.store.ReadSidecarCPUTime
-	minimal, err := d.startMinimal(ctx)
-	return []Route{embedded, beside, minimal, d.TLSRoutes[len(d.TLSRoutes)-1]}, err
+	beside.sidecarCPUTime = d.store.ReadSidecarCPUTime
+	return []Route{embedded, beside}, err
 }
 
 func (d *DataPath) runLoggingGateway(ctx context.Context, flags ...string) (Route, error) {
-	route, err := d.runGateway(ctx, d.clientTLS, append(flags, "--access-log-reads", "*", "--access-log-flush-seconds", "2")...)
+	route, err := d.runGateway(ctx, d.clientTLS, append(flags, "--access-log-reads", "*", "--access-log-flush-seconds", "1")...)
 	if err != nil {
 		return route, err
 	}
 	return route, d.awaitLogging(ctx, route)
 }
 
-// StartSecureServer returns TLS routes through the gateway, HAProxy and nginx to a server with TLS.
-func (d *DataPath) StartSecureServer(ctx context.Context) ([]Route, error) {
+// UseSecureServer replaces the routes with TLS routes through the gateway and its peers to a server with TLS.
+func (d *DataPath) UseSecureServer(ctx context.Context) error {
 	certificate, err := tls.LoadX509KeyPair(d.pemFile, d.pemFile)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	server := &http.Server{Handler: http.HandlerFunc(d.serveQuickly), ReadHeaderTimeout: time.Minute}
 	d.servers = append(d.servers, server)
 	go server.Serve(tls.NewListener(listener, &tls.Config{Certificates: []tls.Certificate{certificate}})) // returns on Close
 	d.serverScheme, d.serverAddress, d.Routes, d.TLSRoutes = "https", listener.Addr().String(), nil, nil
 	gateway, err := d.runGateway(ctx, d.clientTLS, d.embedding("secure")...)
-	if err == nil {
-		err = d.startPeers(ctx)
+	if err != nil {
+		return err
 	}
-	return append([]Route{gateway}, d.TLSRoutes...), err
+	d.TLSRoutes = []Route{gateway}
+	return d.StartPeers(ctx)
 }
 
 // awaitLogging sends requests until the server has received an event of one, so that the measurement includes the log.

@@ -14,11 +14,12 @@ import (
 	"github.com/doorward/doorward/internal/freeport"
 )
 
-// MinimalCommand is like [ProxyCommand], for [ServeMinimal] and its three arguments.
+// MinimalCommand is the first argument with which a [DataPath] runs the current program again. The program must then call
+// [ServeMinimal] with the other three arguments.
 const MinimalCommand = "minimal-proxy"
 
 // Minimal is the name of that proxy.
-const Minimal = "minimal net/http proxy"
+const Minimal = "minimal"
 
 // ServeMinimal serves TLS on address with the least work that net/http allows: its handler writes each request to a pooled
 // connection and reads the response. It checks nothing, and returns only if it fails.

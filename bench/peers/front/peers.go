@@ -1,23 +1,30 @@
 package front
 
 import (
+	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"text/template"
 
 	"github.com/doorward/doorward/internal/freeport"
 )
 
-// The arguments of a peer's configuration are its plain address, its TLS address, the server's address, the
-// file with its certificate and key, one argument of its own, the server's scheme, and HAProxy's options for that scheme.
+// The names of the proxies in a [DataPath].
 const (
-	// The fifth argument is the buffer size. Pipes are as large as the gateway's.
-	haproxyConfig = `global
+	Gateway      = "gateway"
+	HAProxy      = "HAProxy"
+	Nginx        = "nginx"
+	SigningNginx = "njs"
+	Versitygw    = "versitygw"
+)
+
+// Pipes are as large as the gateway's.
+const haproxyConfig = `global
   nbthread 1
   maxconn 256
-  tune.bufsize %[5]v
+  tune.bufsize {{.BufferSize}}
   tune.pipesize 1048576
   ssl-default-bind-ciphersuites TLS_AES_128_GCM_SHA256
   ssl-default-server-ciphersuites TLS_AES_128_GCM_SHA256
@@ -29,87 +36,108 @@ defaults
   timeout client 5m
   timeout server 5m
 frontend clients
-  bind %[1]s
-  bind %[2]s ssl crt %[4]s
+  bind {{.Plain}}
+  bind {{.Secure}} ssl crt {{.PEMFile}}
   default_backend s3
 backend s3
   http-reuse always
-  server s3 %[3]s %[7]s
+  server s3 {{.Server}} {{if eq .Scheme "https"}}ssl verify none{{end}}
 `
-	// The fifth argument is a directory. Without a master process, the process that is measured does the work.
-	nginxConfig = `daemon off;
-master_process off;
-pid %[5]v/nginx.pid;
-error_log stderr;
-events {}
-http {
-  access_log off;
-  client_body_temp_path %[5]v/body;
-  proxy_temp_path %[5]v/proxy;
-  fastcgi_temp_path %[5]v/fastcgi;
-  uwsgi_temp_path %[5]v/uwsgi;
-  scgi_temp_path %[5]v/scgi;
-  upstream s3 {
-    server %[3]s;
-    keepalive 64;
-    keepalive_requests 100000000;
-  }
-  server {
-    listen %[1]s;
-    listen %[2]s ssl;
-    ssl_certificate %[4]s;
-    ssl_certificate_key %[4]s;
-    ssl_protocols TLSv1.3;
-    ssl_conf_command Ciphersuites TLS_AES_128_GCM_SHA256;
-    keepalive_requests 100000000;
-    client_max_body_size 0;
-    client_body_buffer_size 512k;
-    location / {
-      proxy_pass %[6]s://s3;
-      proxy_ssl_protocols TLSv1.3;
-      proxy_ssl_conf_command Ciphersuites TLS_AES_128_GCM_SHA256;
-      proxy_http_version 1.1;
-      proxy_set_header Connection "";
-      proxy_buffering off;
-      proxy_request_buffering off;
-      proxy_buffer_size 512k;
-      proxy_buffers 4 512k;
-    }
-  }
-}
-`
-)
 
-// The names of the proxies in a [DataPath].
-const (
-	Gateway = "gateway"
-	HAProxy = "HAProxy"
-	Nginx   = "nginx"
-)
+// peerSettings are the values in a peer's configuration.
+type peerSettings struct {
+	BufferSize int               // of HAProxy
+	IsLogging  bool              // nginx writes an access log
+	Script     string            // the file with which nginx signs, or empty
+	Keys       map[string]string // the client's and the server's signing key, by day
 
-// startPeers runs HAProxy with each of two buffer sizes, because neither is better in every case, and nginx.
-func (d *DataPath) startPeers(ctx context.Context) error {
-	return errors.Join(
-		d.startPeer(ctx, HAProxy, haproxyConfig, 16<<10, "/usr/sbin/haproxy", "-db", "-f"),
-		d.startPeer(ctx, HAProxy, haproxyConfig, 64<<10, "/usr/sbin/haproxy", "-db", "-f"),
-		d.startPeer(ctx, Nginx, nginxConfig, d.dir, "/usr/sbin/nginx", "-c"))
+	// [DataPath.startPeer] sets the others.
+	File, PEMFile  string // the configuration, and the certificate with its key
+	Plain, Secure  string // the peer's addresses
+	Scheme, Server string // of the S3 server
 }
 
-// startPeer runs a proxy, whose last argument is its configuration file, and adds the routes through it.
-func (d *DataPath) startPeer(ctx context.Context, name, config string, own any, program string, args ...string) error {
+// routePair has the routes through one peer.
+type routePair struct{ plain, secure Route }
+
+// StartPeers adds routes through both forms of nginx, and through HAProxy with two buffer sizes, because neither is always better.
+func (d *DataPath) StartPeers(ctx context.Context) error {
+	startHAProxy := func(bufferSize int) (routePair, error) {
+		return d.startPeer(ctx, HAProxy, haproxyConfig, peerSettings{BufferSize: bufferSize}, "/usr/sbin/haproxy", "-db", "-f")
+	}
+	for _, start := range []func() (routePair, error){
+		func() (routePair, error) { return d.startSigningNginx(ctx, false) },
+		func() (routePair, error) { return d.startNginx(ctx, false) },
+		func() (routePair, error) { return startHAProxy(16 << 10) },
+		func() (routePair, error) { return startHAProxy(64 << 10) },
+	} {
+		pair, err := start()
+		if err != nil {
+			return err
+		}
+		d.Routes = append(d.Routes, pair.plain)
+		d.TLSRoutes = append(d.TLSRoutes, pair.secure)
+	}
+	return nil
+}
+
+// StartLoggingPeers returns TLS routes through both forms of nginx and through versitygw, which log every request, and through the
+// minimal proxy.
+func (d *DataPath) StartLoggingPeers(ctx context.Context, versitygw string) ([]Route, error) {
+	signing, err := d.startSigningNginx(ctx, true)
+	if err != nil {
+		return nil, err
+	}
+	proxying, err := d.startVersitygw(ctx, versitygw)
+	if err != nil {
+		return nil, err
+	}
+	minimal, err := d.startMinimal(ctx)
+	if err != nil {
+		return nil, err
+	}
+	forwarding, err := d.startNginx(ctx, true)
+	return []Route{signing.secure, proxying, minimal, forwarding.secure}, err
+}
+
+// startPeer runs a proxy, whose last argument is its configuration file.
+func (d *DataPath) startPeer(ctx context.Context, name, config string, s peerSettings, program string, args ...string) (routePair, error) {
 	addresses, err := freeport.Addresses(2)
 	if err != nil {
-		return err
+		return routePair{}, err
 	}
-	file := filepath.Join(d.dir, fmt.Sprintf("%s-%d.conf", name, len(d.parts)))
-	options := map[string]string{"https": "ssl verify none"}[d.serverScheme]
-	if err := os.WriteFile(file, fmt.Appendf(nil, config, addresses[0], addresses[1], d.serverAddress, d.pemFile, own, d.serverScheme, options), 0o600); err != nil {
-		return err
+	s.File, s.PEMFile = filepath.Join(d.dir, fmt.Sprintf("%s-%d.conf", name, len(d.parts))), d.pemFile
+	s.Plain, s.Secure = addresses[0], addresses[1]
+	s.Scheme, s.Server = d.serverScheme, d.serverAddress
+	var text bytes.Buffer
+	if err := template.Must(template.New(name).Parse(config)).Execute(&text, s); err != nil {
+		return routePair{}, err
 	}
-	if err := d.run(ctx, file+".log", nil, func() error { return checkListening(addresses[1]) }, program, append(args, file)...); err != nil {
-		return fmt.Errorf("start %s: %w", name, err)
+	if err := os.WriteFile(s.File, text.Bytes(), 0o600); err != nil {
+		return routePair{}, err
 	}
-	d.Routes = append(d.Routes, Route{Name: name, url: "http://" + addresses[0], bucket: bucket, as: backend, proxy: d.lastProcess()})
-	d.TLSRoutes = append(d.TLSRoutes, Route{Name: name, url: "https://" + addresses[1], bucket: bucket, as: backend, proxy: d.lastProcess(), tls: d.clientTLS})
-	return nil
+	if err := d.run(ctx, s.File+".log", nil, func() error { return checkListening(s.Secure) }, program, append(args, s.File)...); err != nil {
+		return routePair{}, fmt.Errorf("start %s: %w", name, err)
+	}
+	return routePair{
+		Route{Name: name, url: "http://" + s.Plain, bucket: bucket, as: d.Root, proxy: d.lastProcess()},
+		Route{Name: name, url: "https://" + s.Secure, bucket: bucket, as: d.Root, proxy: d.lastProcess(), tls: d.clientTLS},
+	}, nil
+}
+
+// startVersitygw runs versitygw as a proxy that verifies its root user's signature, and signs with the server's key.
+func (d *DataPath) startVersitygw(ctx context.Context, program string) (Route, error) {
+	address, err := freeport.Address()
+	if err != nil {
+		return Route{}, err
+	}
+	env := []string{
+		"ROOT_ACCESS_KEY=" + string(d.Root.AccessKeyID), "ROOT_SECRET_KEY=" + d.Root.Secret,
+		"VGW_S3_ACCESS_KEY=" + string(backend.AccessKeyID), "VGW_S3_SECRET_KEY=" + backend.Secret, "AWS_EC2_METADATA_DISABLED=true",
+	}
+	files := filepath.Join(d.dir, "versitygw")
+	err = d.run(ctx, files+".log", env, func() error { return checkListening(address) }, program,
+		"--quiet", "--keep-alive", "--port", address, "--cert", d.pemFile, "--key", d.pemFile, "--access-log", files+".events",
+		"s3", "--endpoint", d.serverScheme+"://"+d.serverAddress, "--use-path-style", "--disable-data-integrity-check")
+	return Route{Name: Versitygw, url: "https://" + address, bucket: bucket, as: d.Root, proxy: d.lastProcess(), tls: d.clientTLS}, err
 }

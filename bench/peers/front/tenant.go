@@ -2,7 +2,6 @@ package front
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
@@ -10,11 +9,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 )
 
-// Tenant creates an account with limits and a bucket, and returns its root user's route through the gateway to that bucket.
-func (s *Site) CreateTenant(ctx context.Context, name string, limits portable.Limits) (Route, error) {
-	return s.addTenant(ctx, s.Routes[1], name, limits)
-}
-
+// addTenant creates an account with limits and a bucket, and returns its root user's route to that bucket.
 func (s *Site) addTenant(ctx context.Context, way Route, name string, limits portable.Limits) (Route, error) {
 	store, err := s.connect(s.Store)
 	if err != nil {
@@ -34,10 +29,4 @@ func (s *Site) connect(endpoint string) (*client.Client, error) {
 		Endpoint: endpoint, CABundle: s.storeCA,
 		Credentials: client.Credentials{AccessKeyID: string(s.Root.AccessKeyID), SecretAccessKey: s.Root.Secret},
 	})
-}
-
-// Refusing returns a route to a handler that immediately responds to every request with 503.
-func (s *Site) StartRejectingServer() (Route, error) {
-	address, err := s.listen(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
-	return Route{Name: "refused by net/http", url: "http://" + address, bucket: bucket, as: backend}, err
 }

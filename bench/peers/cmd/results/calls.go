@@ -1,21 +1,14 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"time"
 
-	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/bench"
 	"github.com/doorward/doorward/bench/peers/files"
-	"github.com/doorward/doorward/bench/report"
-	"github.com/doorward/doorward/bench/stores"
-	"github.com/doorward/doorward/internal/freeport"
 )
 
 // identityService is one node of Doorward or MinIO.
@@ -25,58 +18,49 @@ type identityService struct {
 	addUser, attach func(user string) error
 }
 
-// withNode runs use with a store of one node.
-func (p *page) withNode(use func(*stores.Store, *client.Client) error) (err error) {
-	store, done, err := bench.Write{Program: p.doorward, Nodes: 1}.Store(p.ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, done()) }()
-	admin, err := store.Client(0)
-	if err != nil {
-		return err
-	}
-	return use(store, admin)
-}
-
 // callSection compares the CPU time of identity calls with MinIO's.
-func callSection(p *page) (err error) {
-	dir, err := os.MkdirTemp("", "doorward-bench-")
+func callSection(p *page) error {
+	program, err := p.findProgram("minio")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
-	address, err := freeport.Address()
-	if err != nil {
-		return err
-	}
-	minio, err := files.StartMinIO(p.ctx, p.findMinIO(), filepath.Join(dir, "minio"), address)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, minio.Kill()) }()
-	peer := identityService{
-		name: minioServer, url: "http://" + address, cpu: minio.ReadCPUTime,
-		addUser: func(user string) error { return minio.AddMinIOUser(p.ctx, user) },
-		attach:  func(user string) error { return minio.AttachMinIOPolicy(p.ctx, user) },
-	}
-	return p.withNode(func(store *stores.Store, admin *client.Client) error {
-		api, err := bench.NewAPI(store.Nodes[0].API, rootKey(store), 1)
+	return withStacks(func(stacks *files.Stacks) error {
+		ours, err := p.startIdentityNode(stacks)
 		if err != nil {
 			return err
 		}
-		defer api.Close()
-		return p.compareCalls(identityService{
-			name: "Doorward", url: store.Nodes[0].API, cpu: func() (time.Duration, error) { return store.ReadCPUTime(0) },
-			addUser: func(user string) error {
-				_, err := admin.JSON(p.ctx, http.MethodPost, "/v1/users", v1.NewUser{Name: user, SecretKey: files.UserSecret}, new(v1.WholeUser))
-				return err
-			},
-			attach: func(user string) error {
-				return api.Call(p.ctx, "iam", "AttachUserPolicy", nil, "UserName", user, "PolicyArn", "arn:aws:iam::000000000000:policy/readwrite")
-			},
-		}, peer)
+		minio, err := stacks.StartPlainMinIO(p.ctx, program)
+		if err != nil {
+			return err
+		}
+		return p.compareCalls(ours, identityService{
+			name: minioServer, url: minio.Endpoint(), cpu: minio.ReadCPUTime,
+			addUser: func(user string) error { return minio.AddMinIOUser(p.ctx, user) },
+			attach:  func(user string) error { return minio.AttachMinIOPolicy(p.ctx, user) },
+		})
 	})
+}
+
+func (p *page) startIdentityNode(stacks *files.Stacks) (s identityService, err error) {
+	store, err := stacks.StartNode(p.ctx, p.doorward)
+	if err != nil {
+		return s, err
+	}
+	admin, err := store.Client(0)
+	if err != nil {
+		return s, err
+	}
+	api, err := bench.NewAPI(store.Nodes[0].API, rootKey(store), 1) // its connection ends with the store
+	return identityService{
+		name: "Doorward", url: store.Nodes[0].API, cpu: func() (time.Duration, error) { return store.ReadCPUTime(0) },
+		addUser: func(user string) error {
+			_, err := admin.JSON(p.ctx, http.MethodPost, "/v1/users", v1.NewUser{Name: user, SecretKey: files.UserSecret}, new(v1.WholeUser))
+			return err
+		},
+		attach: func(user string) error {
+			return api.Call(p.ctx, "iam", "AttachUserPolicy", nil, "UserName", user, "PolicyArn", "arn:aws:iam::000000000000:policy/readwrite")
+		},
+	}, err
 }
 
 func (p *page) compareCalls(all ...identityService) error {
@@ -95,23 +79,23 @@ func (p *page) compareCalls(all ...identityService) error {
 			return func(string) error { return door.Ask(0, 0) }, err
 		}},
 	} {
-		var contestants []contestant
+		var products []product
 		for _, s := range all {
 			call, err := row.open(s)
 			if err != nil {
 				return err
 			}
 			next := 0
-			contestants = append(contestants, contestant{s.name, func() (float64, error) {
+			products = append(products, product{s.name, func() (sample, error) {
 				defer func() { next += row.count }()
-				return timePerCall(s.cpu, row.count, func(n int) error { return call(fmt.Sprint("user", next+n)) })
+				return measureCalls(s.cpu, row.count, func(n int) error { return call(fmt.Sprint("user", next+n)) })
 			}})
 		}
-		figures, err := p.alternate(7, report.Nanoseconds, contestants...)
+		measured, err := p.runRounds(7, products...)
 		if err != nil {
 			return fmt.Errorf("%s: %w", row.name, err)
 		}
-		table.Row(row.name, figures...)
+		table.Row(row.name, cpuMetric.compare(measured...)...)
 	}
 	return nil
 }

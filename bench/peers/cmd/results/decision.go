@@ -19,19 +19,15 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/bench"
 	"github.com/doorward/doorward/bench/load"
-	"github.com/doorward/doorward/bench/measure"
 	"github.com/doorward/doorward/bench/peers/policies"
 	"github.com/doorward/doorward/bench/process"
-	"github.com/doorward/doorward/bench/report"
 	"github.com/doorward/doorward/bench/stores"
 	"github.com/doorward/doorward/bench/workload"
 	"github.com/doorward/doorward/iam"
 )
 
 const (
-	decisionTable         = "decision"
-	ourSidecar, opaServer = "Doorward's sidecar", "OPA's server"
-	decisionStatements    = 100
+	decisionStatements = 100
 
 	// newKeyPeriod is how long a sidecar checks with its node before it denies a request of a new key.
 	newKeyPeriod = 15 * time.Second
@@ -74,34 +70,20 @@ func decisionSection(p *page) (err error) {
 	return p.compareDeciders(ours, theirs)
 }
 
-func (p *page) compareDeciders(servers ...decider) error {
-	cpu, median, tail := make([]measure.Cost, len(servers)), make([]measure.Cost, len(servers)), make([]measure.Cost, len(servers))
-	for round := range p.rounds + 1 {
-		for i, server := range servers {
-			before, err := server.readCPUTime()
-			if err != nil {
-				return err
-			}
-			r := load.Plan{Workers: 1, For: 500 * time.Millisecond}.Run(p.ctx, server.ask)
-			after, err := server.readCPUTime()
-			if err := errors.Join(err, checkLoad(r)); err != nil {
-				return err
-			}
-			if round > 0 { // the first round warms up
-				cpu[i].Rounds = append(cpu[i].Rounds, float64(after-before)/float64(r.Done))
-				median[i].Rounds = append(median[i].Rounds, float64(r.Latency.ValueAtPercentile(50)))
-				tail[i].Rounds = append(tail[i].Rounds, float64(r.Latency.ValueAtPercentile(99)))
-			}
-		}
+func (p *page) compareDeciders(ours, theirs decider) error {
+	query := func(name string, d decider) product {
+		return product{name, func() (sample, error) {
+			return p.measureLoad(d.readCPUTime, load.Plan{Workers: 1, For: 500 * time.Millisecond}, d.ask)
+		}}
 	}
-	toFigure := func(name string, c measure.Cost) report.Figure {
-		return report.Figure{Name: name, Unit: report.Nanoseconds, Value: measure.Median(c.Rounds)}
+	all, err := p.runRounds(p.rounds, query("Doorward", ours), query("OPA", theirs))
+	if err != nil {
+		return err
 	}
-	table := p.figures.Add(decisionTable, "statements", decisionStatements, "rounds", p.rounds)
-	for i, name := range []string{ourSidecar, opaServer} {
-		ratio := report.Figure{Name: "CPU time ÷ OPA's", Unit: report.Ratio, Value: cpu[i].Over(cpu[1]).Median}
-		table.Row(name, toFigure("p50", median[i]), toFigure("p99", tail[i]), toFigure(cpuTime, cpu[i]), ratio)
-	}
+	table := p.figures.Add("decision", "statements", decisionStatements, "rounds", p.rounds)
+	table.Row("CPU time", cpuMetric.compare(all...)...)
+	table.Row("latency, p50", p50Metric.compare(all...)...)
+	table.Row("latency, p99", p99Metric.compare(all...)...)
 	return nil
 }
 

@@ -7,16 +7,7 @@ import (
 
 // labels are the page's terms for names in the saved measurements, and in the output of `doorward bench`, which is released and keeps its names.
 var labels = map[string]string{
-	"turns":                              "rounds",
 	"processor time":                     "CPU time",
-	"different requests":                 "distinct requests",
-	"asked":                              "offered rate",
-	"begun late, p50":                    "start delay, p50",
-	"bytes asked":                        "request bytes",
-	"bytes answered":                     "response bytes",
-	"p50, best of turns":                 "p50, best round",
-	"socket, one by one":                 "socket, one request at a time",
-	"a question every":                   "request interval",
 	"number":                             "count",
 	"answer of the sidecar meanwhile":    "sidecar response during the failovers",
 	"staleness of the sidecar":           "sidecar staleness",
@@ -47,8 +38,6 @@ var labels = map[string]string{
 	"left":                               "unexpired",
 	"memory of each that is left":        "memory per unexpired session",
 	"most memory":                        "peak memory",
-	"usual size":                         "base size",
-	versionedPutRow:                      "first overwrite of a versioned key, 4 KiB",
 }
 
 var pluralOfOne = regexp.MustCompile(`(^| )(1 [a-z]+)s$`)

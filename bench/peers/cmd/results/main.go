@@ -30,27 +30,29 @@ type part struct {
 
 // sheet is a page. Its parts are in the order of the page, after the template text/NAME.tmpl.
 type sheet struct {
-	name     string
-	file     string // empty if it is only printed
-	isOneRun bool   // otherwise each part names its run
-	parts    []part
+	name  string
+	file  string // empty if it is only printed
+	parts []part
 }
 
 var (
-	peerSheet = sheet{"peers", "RESULTS.md", true, []part{
+	peerSheet = sheet{"peers", "RESULTS.md", []part{
 		{"decision", decisionSection}, {"policies", policySection}, {"requests", requestSection},
 		{"datapath", dataPathSection}, {"deployed", deployedSection},
 		{"stack", stackSection}, {"forms", formSection}, {"files", filesSection}, {"synced", syncedSection},
-		{"write", writeSection}, {"changes", changeSection}, {"calls", callSection}, {"failover", failoverSection},
+		{"write", writeSection}, {"calls", callSection}, {"failover", failoverSection},
 	}}
-	capacitySheet = sheet{"capacity", "CAPACITY.md", false, []part{
-		{"caches", cacheSection}, {"authz", authzSection}, {"flood", floodSection}, {"idle", idleSection},
-		{"waits", waitSection}, {"used", usedSection}, {"tenfold", tenfoldSection}, {"large", largeSection},
-		{"overload", overloadSection}, {"burst", burstSection}, {"fleet", fleetSection}, {"scale", scaleSection},
+	capacitySheet = sheet{"capacity", "CAPACITY.md", []part{
+		{"caches", cacheSection}, {"used", usedSection}, {"burst", burstSection}, {"fleet", fleetSection}, {"scale", scaleSection},
 	}}
-	releaseSheet = sheet{"release", "", true, []part{{"release-changes", releaseChangeSection}, {"release-forms", releaseFormSection}}}
-	sheets       = []sheet{peerSheet, capacitySheet, releaseSheet}
+	releaseSheet = sheet{"release", "", []part{
+		{"release-gateway", releaseGatewaySection}, {"release-changes", releaseChangeSection}, {"release-forms", releaseFormSection},
+	}}
+	sheets = []sheet{peerSheet, capacitySheet, releaseSheet}
 )
+
+// linkedParts measure the packages that this program links, and no other build.
+var linkedParts = []string{"policies", "requests", "caches"}
 
 // selectParts returns the sheet with the parts that names has. Its own name stands for all of them.
 func (s sheet) selectParts(names []string) sheet {
@@ -77,14 +79,14 @@ type options struct {
 	only              []string
 	short, saved      bool
 	doorward, figures string
+	programs          string
 	runID             string // set in the process of a part
 }
 
+// isOtherBuild reports whether the measured program is not that of this checkout.
+func (o options) isOtherBuild() bool { return filepath.Dir(o.doorward) != o.programs }
+
 func main() {
-	if len(os.Args) == 4 && os.Args[1] == front.ProxyCommand {
-		fmt.Fprintln(os.Stderr, "results:", front.Proxy(os.Args[2], os.Args[3]))
-		os.Exit(1)
-	}
 	if len(os.Args) == 5 && os.Args[1] == front.MinimalCommand {
 		fmt.Fprintln(os.Stderr, "results:", front.ServeMinimal(os.Args[2], os.Args[3], os.Args[4]))
 		os.Exit(1)
@@ -94,7 +96,8 @@ func main() {
 	only := flag.String("only", "", "measure these `parts` or pages, separated by commas, and print them instead of writing the pages: "+strings.Join(listNames(), ", "))
 	flag.BoolVar(&o.short, "short", false, "dry run: measure briefly, and print the page instead of writing it")
 	flag.BoolVar(&o.saved, "saved", false, "write the pages from the saved measurements; with -only, measure those parts again first")
-	flag.StringVar(&o.doorward, "doorward", "../bin/doorward", "`program` to measure")
+	flag.StringVar(&o.doorward, "doorward", "../bin/doorward", "`program` to measure, with doorward-s3 beside it")
+	flag.StringVar(&o.programs, "programs", "../bin", "`folder` of this build, the peers and the last release")
 	flag.StringVar(&o.figures, "figures", "measurements", "`folder` of the saved measurements")
 	flag.StringVar(&o.runID, "part-of", "", "internal: measure one part of the run with this `ID`, and save it")
 	flag.Parse()
@@ -119,6 +122,12 @@ func (o options) run(ctx context.Context) (err error) {
 	if o.doorward, err = filepath.Abs(o.doorward); err != nil {
 		return err
 	}
+	if o.programs, err = filepath.Abs(o.programs); err != nil {
+		return err
+	}
+	if o.isOtherBuild() && (o.saved || len(o.only) == 0) {
+		return errors.New("the pages describe this build: measure another one with -only, and omit -saved")
+	}
 	isTrial := !o.saved && (o.short || len(o.only) > 0)
 	if !o.saved && len(o.only) == 0 {
 		o.only = listNames()
@@ -126,6 +135,9 @@ func (o options) run(ctx context.Context) (err error) {
 	run := report.NewRun("")
 	for _, s := range sheets {
 		selected := s.selectParts(o.only)
+		if o.isOtherBuild() {
+			selected.parts = omitLinkedParts(selected.parts)
+		}
 		switch {
 		case o.runID != "" && len(selected.parts) > 0:
 			return o.measureHere(ctx, selected.parts[0])
@@ -137,6 +149,16 @@ func (o options) run(ctx context.Context) (err error) {
 		}
 	}
 	return err
+}
+
+func omitLinkedParts(parts []part) []part {
+	return slices.DeleteFunc(slices.Clone(parts), func(p part) bool {
+		isLinked := slices.Contains(linkedParts, p.name)
+		if isLinked {
+			fmt.Fprintf(os.Stderr, "%s is omitted: it can measure only this build\n", p.name)
+		}
+		return isLinked
+	})
 }
 
 // printSheet leaves the saved measurements unchanged.
@@ -157,9 +179,6 @@ func (o options) printSheet(ctx context.Context, run report.Run, s sheet) (err e
 
 // writeSheet measures the selected parts first. It leaves the page unchanged if a part has failed or is missing.
 func (o options) writeSheet(ctx context.Context, run report.Run, s, selected sheet) error {
-	if s.isOneRun && len(selected.parts) > 0 && len(selected.parts) < len(s.parts) {
-		return fmt.Errorf("%s is from one run: measure all of %s, or omit -saved", s.file, s.name)
-	}
 	if err := o.measureSheet(ctx, run, selected); err != nil {
 		return err
 	}

@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -49,13 +51,9 @@ func (o options) measureParts(ctx context.Context, program string, run report.Ru
 }
 
 func (o options) runPart(ctx context.Context, program, runID, name string) error {
-	timeout := partTimeout
-	if name == "idle" { // it waits for the gateway's pause
-		timeout = time.Hour
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, partTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, program, "-only", name, "-part-of", runID, "-figures", o.figures, "-doorward", o.doorward,
+	cmd := exec.CommandContext(ctx, program, "-only", name, "-part-of", runID, "-figures", o.figures, "-doorward", o.doorward, "-programs", o.programs,
 		fmt.Sprint("-rounds=", o.rounds), fmt.Sprint("-short=", o.short))
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = os.Stderr, os.Stderr, stopTimeout
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
@@ -64,7 +62,10 @@ func (o options) runPart(ctx context.Context, program, runID, name string) error
 
 // measureHere measures a part in this process. It saves the figures that the part has added, even if the part fails.
 func (o options) measureHere(ctx context.Context, part part) (err error) {
-	p := &page{ctx: ctx, rounds: o.rounds, short: o.short, doorward: o.doorward, figures: report.New(report.NewRun(o.runID))}
+	p := &page{ctx: ctx, rounds: o.rounds, short: o.short, doorward: o.doorward, programs: o.programs, figures: report.New(report.NewRun(o.runID))}
+	if o.isOtherBuild() {
+		p.figures.Run.Commit = filepath.Base(filepath.Dir(o.doorward))
+	}
 	var failure error
 	defer func() {
 		if reason := recover(); reason != nil {
@@ -98,12 +99,18 @@ func (p *page) run(args ...string) error {
 	if err := json.Unmarshal(out.Bytes(), part); err != nil {
 		return err
 	}
-	all, err := report.Join(p.figures, part)
-	if err != nil {
-		return err
-	}
-	p.figures = all
+	p.figures.Tables = append(p.figures.Tables, part.Tables...)
+	p.figures.Curves = append(p.figures.Curves, part.Curves...)
 	return nil
+}
+
+// findProgram returns the path of a peer that `make NAME` builds.
+func (p *page) findProgram(name string) (string, error) {
+	program := filepath.Join(p.programs, name)
+	if _, err := os.Stat(program); err != nil {
+		return "", fmt.Errorf("%s is missing: make %[1]s: %w", name, err)
+	}
+	return program, nil
 }
 
 // checkLoad returns an error if a call of a load failed, or if none was made.
@@ -114,10 +121,12 @@ func checkLoad(r *load.Result) error {
 	return r.Err
 }
 
-// addCurves adds the lines of a plot.
-func (p *page) addCurves(plot string, curves []report.Curve) {
-	for _, c := range curves {
-		c.Plot = plot
-		p.figures.Curves = append(p.figures.Curves, c)
+// addPoint extends a line of a plot.
+func (p *page) addPoint(plot, name string, x, y float64) {
+	at := slices.IndexFunc(p.figures.Curves, func(c report.Curve) bool { return c.Plot == plot && c.Name == name })
+	if at < 0 {
+		at = len(p.figures.Curves)
+		p.figures.Curves = append(p.figures.Curves, report.Curve{Plot: plot, Name: name})
 	}
+	p.figures.Curves[at].Points = append(p.figures.Curves[at].Points, [2]float64{x, y})
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"embed"
 	"errors"
@@ -19,12 +18,13 @@ import (
 // page holds the figures of one part while it is measured, or of all parts while the page is written.
 type page struct {
 	figures *report.Report
-	rounds  int
 
 	// While measuring:
+	rounds   int
 	ctx      context.Context
 	short    bool // a dry run
 	doorward string
+	programs string // the folder of the peers
 
 	// While writing:
 	pictures string                // the folder for plots
@@ -44,8 +44,8 @@ func render(dir, pictures string, s sheet) (string, error) {
 	}
 	p.pictures = pictures
 	templates, err := template.New("").Funcs(template.FuncMap{
-		"table": p.table, "picture": p.picture, "summary": p.summary, "setting": p.findSetting,
-		"run": func() report.Run { return p.figures.Run }, "rounds": func() int { return p.rounds },
+		"table": p.table, "picture": p.picture, "summary": p.summary,
+		"run": func() report.Run { return p.figures.Run },
 	}).ParseFS(texts, "text/*.tmpl")
 	if err != nil {
 		return "", err
@@ -54,8 +54,8 @@ func render(dir, pictures string, s sheet) (string, error) {
 	for _, part := range append([]part{{name: s.name}}, s.parts...) {
 		name := part.name
 		err = errors.Join(err, templates.ExecuteTemplate(&text, name+".tmpl", nil))
-		if run, ok := p.runs[name]; ok && !s.isOneRun {
-			fmt.Fprintf(&text, "\n*%s, %d cores, %s, commit %s.*\n", run.Processor, run.Processors, run.Started.Format(time.DateOnly), run.Commit)
+		if run, ok := p.runs[name]; ok && run.ID != p.figures.Run.ID {
+			fmt.Fprintf(&text, "\n*From another run: %s, %d cores, %s, commit %s.*\n", run.Processor, run.Processors, run.Started.Format(time.DateOnly), run.Commit)
 		}
 		if reason := p.failed[name]; reason != "" {
 			fmt.Fprintf(&text, "\n**This part is incomplete:** %s\n", firstLine(reason))
@@ -86,10 +86,7 @@ func loadPage(dir string, from sheet) (*page, error) {
 		}
 		all := p.figures
 		if len(p.runs) == 0 {
-			all.Run, p.rounds = s.Report.Run, s.Rounds
-		}
-		if from.isOneRun && s.Report.Run.ID != all.Run.ID {
-			return nil, fmt.Errorf("the part %s is from another run: measure all of %s", part.name, from.name)
+			all.Run = s.Report.Run
 		}
 		p.runs[part.name] = s.Report.Run
 		all.Tables, all.Curves = append(all.Tables, s.Report.Tables...), append(all.Curves, s.Report.Curves...)
@@ -101,75 +98,56 @@ func loadPage(dir string, from sheet) (*page, error) {
 	return p, nil
 }
 
-// findSetting returns the value of a table's setting.
-func (p *page) findSetting(table, name string) string {
-	for _, s := range cmp.Or(p.figures.Find(table), &report.Table{}).Settings {
-		if s.Name == name {
-			return s.Value
-		}
-	}
-	return "unknown"
-}
-
 // details are the columns that only the saved measurements have.
-var details = []string{"lower quartile", "upper quartile", "p90", "p99.9", "max", "allocs", "failed", "wrong signature, p50"}
+var details = []string{"p90", "p99.9", "max"}
 
-// table returns a table as Markdown, or nothing if it was not measured. With texts, it has only the rows whose names contain one.
-func (p *page) table(name string, texts ...string) string {
+// table returns a table as Markdown, with all its rows, or nothing if it was not measured.
+func (p *page) table(name string) string {
 	t := p.figures.Find(name)
 	if t == nil || len(t.Rows) == 0 {
 		return ""
 	}
-	isDetail := func(f report.Figure) bool { return slices.Contains(details, f.Name) }
-	columns := slices.DeleteFunc(slices.Clone(t.Rows[0].Figures), isDetail)
+	columns := listColumns(t)
 	var b strings.Builder
 	b.WriteString("| |")
-	for _, f := range columns {
-		fmt.Fprintf(&b, " %s |", label(f.Name))
+	for _, column := range columns {
+		fmt.Fprintf(&b, " %s |", label(column))
 	}
 	b.WriteString("\n|---|" + strings.Repeat("--:|", len(columns)) + "\n")
 	for _, row := range t.Rows {
-		if len(texts) > 0 && !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(label(row.Name), text) }) {
-			continue
-		}
 		fmt.Fprintf(&b, "| %s |", label(row.Name))
 		for _, column := range columns {
-			b.WriteString(p.formatCell(place{name, row.Name, column.Name}) + " |")
+			b.WriteString(formatCell(row, column) + " |")
 		}
 		b.WriteString("\n")
 	}
 	return b.String()
 }
 
-// formatCell returns the text of a cell after a space, or nothing if the cell has no samples.
-func (p *page) formatCell(at place) string {
-	f, ok := p.find(at)
-	switch {
-	case !ok, at.figure == throttleTime && f.Value == 0:
-		return ""
-	case slices.ContainsFunc(p.listSummary(), func(c comparison) bool { return c.ratio.isSame(at) }):
-		return " [above](#benchmark-results)"
-	}
-	return " " + f.String()
-}
-
-// place is the position of a figure in the run.
-type place struct{ table, row, figure string }
-
-func (a place) isSame(b place) bool {
-	return a.table == b.table && label(a.row) == label(b.row) && label(a.figure) == label(b.figure)
-}
-
-// find returns a figure of the run, and whether it was measured.
-func (p *page) find(at place) (report.Figure, bool) {
-	if t := p.figures.Find(at.table); t != nil {
-		for _, row := range t.Rows {
-			for _, f := range row.Figures {
-				if at.isSame(place{t.Name, row.Name, f.Name}) && f.Unit != "" {
-					return f, true
-				}
+func listColumns(t *report.Table) (columns []string) {
+	for _, row := range t.Rows {
+		for _, f := range row.Figures {
+			if !isQuartile(f) && !slices.Contains(details, f.Name) && !slices.Contains(columns, f.Name) {
+				columns = append(columns, f.Name)
 			}
 		}
 	}
-	return report.Figure{}, false
+	return columns
+}
+
+// formatCell returns the text of a cell after a space, or nothing if the row lacks the column.
+func formatCell(row report.Row, column string) string {
+	at := slices.IndexFunc(row.Figures, func(f report.Figure) bool { return f.Name == column && f.Unit != "" })
+	if at < 0 {
+		return ""
+	}
+	f := row.Figures[at]
+	text := f.String()
+	if f.Unit == report.Ratio && f.Value < 0.1 {
+		text = fmt.Sprintf("%.2g", f.Value)
+	}
+	if c, ok := readComparison(row, f); ok {
+		text = c.mark(text)
+	}
+	return " " + text
 }

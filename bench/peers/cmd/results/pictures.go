@@ -12,8 +12,6 @@ var pictures = map[string]struct {
 	x, y  axis
 }{
 	"policies":   {"CPU time of a policy decision", axis{label: "statements of the principal", log: true}, axis{label: "CPU time, µs", log: true}},
-	"latency":    {"Latency distribution", axis{label: "percentile", nines: true}, axis{label: "latency, µs", log: true}},
-	"throughput": {"Latency by load", axis{label: "decisions per second", log: true}, axis{label: "p99 latency, µs", log: true}},
 	"writes":     {"Acknowledged writes", axis{label: "concurrent writers", log: true}, axis{label: "writes per second", log: true}},
 	"staleness":  {"Sidecar staleness during failovers", axis{label: "seconds"}, axis{label: "staleness, ms"}},
 	"identities": {"Scaling with the number of access keys", axis{label: "access keys", log: true}, axis{label: "ms", log: true}},

@@ -6,7 +6,6 @@ import (
 	"math"
 	"os"
 	"slices"
-	"strings"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/plotter"
@@ -27,7 +26,6 @@ func (l *line) add(x, y float64) { l.points = append(l.points, plotter.XY{X: x, 
 type axis struct {
 	label string
 	log   bool
-	nines bool // a value counts the nines of a share: 2 is 99 %
 }
 
 // palette is told apart by people who see few colours (Okabe and Ito).
@@ -94,11 +92,8 @@ func save(p *plot.Plot, file string) error {
 
 func set(to *plot.Axis, a axis) {
 	to.Label.Text = a.label
-	switch {
-	case a.log:
+	if a.log {
 		to.Scale, to.Tick.Marker = plot.LogScale{}, plot.LogTicks{Prec: -1}
-	case a.nines:
-		to.Tick.Marker = nines{}
 	}
 }
 
@@ -137,24 +132,3 @@ func (l *line) draw(p *plot.Plot, i int) error {
 	p.Legend.Add(l.name, curve, points)
 	return nil
 }
-
-// nines labels an axis that counts the nines of a share.
-type nines struct{}
-
-func (nines) Ticks(least, most float64) (ticks []plot.Tick) {
-	for n := math.Ceil(least); n <= most; n++ {
-		var label string
-		switch {
-		case n == 0:
-			label = "0 %"
-		case n == 1:
-			label = "90 %"
-		case n >= 2:
-			label = "99" + strings.TrimSuffix("."+strings.Repeat("9", int(n)-2), ".") + " %"
-		}
-		ticks = append(ticks, plot.Tick{Value: n, Label: label})
-	}
-	return ticks
-}
-
-var _ plot.Ticker = nines{}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"math"
 
 	"github.com/doorward/doorward/bench"
 	"github.com/doorward/doorward/bench/measure"
@@ -17,11 +16,10 @@ const (
 )
 
 // statementCounts are the sizes of the policies.
-var statementCounts = []int{1, 10, 20, 100, 1_000, 10_000, 100_000}
+var statementCounts = []int{1, 10, 100, 1_000, 10_000, 100_000}
 
 // policySection asks every engine the same questions at every size.
 func policySection(page *page) error {
-	curves := make([]report.Curve, len(policies.Engines))
 	table := page.figures.Add("policies", "requests", questionsAsked, "seed", seed, "rounds", page.rounds)
 	for _, n := range statementCounts {
 		if page.short && n > 1000 {
@@ -32,39 +30,22 @@ func policySection(page *page) error {
 			return err
 		}
 		var row []report.Figure
+		var best *measure.Cost // of the other engines
 		for i, c := range costs {
-			curves[i].Name = policies.Engines[i].Name
-			cost, allocations := report.Figure{Name: curves[i].Name}, report.Figure{Name: "allocs"} // empty cells without a unit
-			if c != nil {
-				cost.Unit, cost.Value, allocations.Unit, allocations.Value = report.Nanoseconds, c.Nanoseconds, report.Count, math.Round(c.Allocations)
-				curves[i].Points = append(curves[i].Points, [2]float64{float64(n), c.Nanoseconds / 1e3})
+			if c == nil {
+				continue
 			}
-			row = append(row, cost, allocations)
+			row = append(row, report.Figure{Name: policies.Engines[i].Name, Unit: report.Nanoseconds, Value: c.Nanoseconds})
+			page.addPoint("policies", policies.Engines[i].Name, float64(n), c.Nanoseconds/1e3)
+			if i > 0 && (best == nil || c.Nanoseconds < best.Nanoseconds) {
+				best = c
+			}
+		}
+		if best != nil {
+			row = append(row, formatComparison("÷ best peer", costs[0].Over(*best))...)
 		}
 		table.Row(fmt.Sprint(n), row...)
 		page.say("policies: %d statements measured", n)
-	}
-	page.addCurves("policies", curves)
-	return page.measureGrowth()
-}
-
-const growthTable = "policies/growth"
-
-// measureGrowth measures Doorward with the smallest and the largest policy in alternating rounds, because the
-// speed of a shared machine varies over minutes.
-func (p *page) measureGrowth() error {
-	sizes := []int{statementCounts[0], statementCounts[len(statementCounts)-1]}
-	var works []measure.Work
-	for _, n := range sizes {
-		work, err := decisions(policies.Engines[0].New, workload.Mix(n))
-		if err != nil {
-			return err
-		}
-		works = append(works, work)
-	}
-	table := p.figures.Add(growthTable, "rounds", p.rounds)
-	for i, c := range measure.Compare(p.rounds, works...) {
-		table.Row(fmt.Sprint(sizes[i]), bench.Costs(c)...)
 	}
 	return nil
 }

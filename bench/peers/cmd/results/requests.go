@@ -7,20 +7,18 @@ import (
 	"github.com/doorward/doorward/bench"
 	"github.com/doorward/doorward/bench/measure"
 	"github.com/doorward/doorward/bench/peers/policies"
-	"github.com/doorward/doorward/bench/peers/quick"
 	"github.com/doorward/doorward/bench/peers/requests"
-	"github.com/doorward/doorward/bench/report"
 	"github.com/doorward/doorward/bench/workload"
 )
 
-// principals are the numbers of statements of those who ask.
-var principals = []int{1, 100, 1_000}
+// heldStatements is the number of statements of the caller.
+const heldStatements = 1000
 
 // requestSection measures whole answers beside the cryptography in them, and the
 // public signers that servers verify with.
 func requestSection(page *page) error {
 	ctx := context.Background()
-	verify := bench.Verify{Statements: principals}
+	verify := bench.Verify{Statements: []int{heldStatements}}
 	works, end, err := verify.Works(ctx)
 	if end != nil {
 		defer end()
@@ -28,7 +26,7 @@ func requestSection(page *page) error {
 	if err != nil {
 		return err
 	}
-	statements := workload.Mix(principals[len(principals)-1])
+	statements := workload.Mix(heldStatements)
 	bucket, object := statements[0].Bucket, statements[0].Prefix+"2026/11/report.csv"
 	r, err := bench.Get("AKIAALICEALICEALICE1", bench.Secret, bucket, object)
 	if err != nil {
@@ -43,7 +41,8 @@ func requestSection(page *page) error {
 		return fmt.Errorf("MinIO's policy package denies a request that the policy allows")
 	}
 	sign := requests.SignMinIO(r.Clone(ctx))
-	works = append(works, requests.SignAWS(r.Clone(ctx)), sign, measure.Work{
+	baseline, ours := works[0], works[len(works)-1]
+	works = []measure.Work{baseline, ours, requests.SignAWS(r.Clone(ctx)), sign, {
 		Name: fmt.Sprintf("minio-go signer, then minio/pkg policy; %d statements", len(statements)),
 		Do: func(n int) {
 			for range n {
@@ -51,7 +50,7 @@ func requestSection(page *page) error {
 				decide()
 			}
 		},
-	})
+	}}
 
 	turns := 2 * page.rounds // so that each work has some while nobody else uses the core
 	costs := measure.Compare(turns, works...)
@@ -59,25 +58,7 @@ func requestSection(page *page) error {
 	for i, c := range costs {
 		table.Row(works[i].Name, append(bench.Costs(c), bench.OverFloor(c, costs[0])...)...)
 	}
+	table.Rows[1].Figures = append(table.Rows[1].Figures, formatComparison("÷ MinIO's libraries", costs[1].Over(costs[len(costs)-1]))...)
 	verify.Rounds = turns
-	if err := verify.Mixed(ctx, page.figures); err != nil {
-		return err
-	}
-	return page.method(turns)
-}
-
-// method says how far the ratios can be trusted.
-func (p *page) method(turns int) error {
-	checked, err := quick.Check(turns)
-	if err != nil {
-		return err
-	}
-	table := p.figures.Add("method", "rounds", turns)
-	for _, c := range checked {
-		table.Row(c.Name, report.Figure{Name: "instructions", Unit: report.Ratio, Value: c.Instructions},
-			report.Figure{Name: cpuTime, Unit: report.Ratio, Value: c.Measured.Median},
-			report.Figure{Name: "lower quartile", Unit: report.Ratio, Value: c.Measured.Low},
-			report.Figure{Name: "upper quartile", Unit: report.Ratio, Value: c.Measured.High})
-	}
-	return nil
+	return verify.Mixed(ctx, page.figures)
 }

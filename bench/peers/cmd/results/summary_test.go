@@ -7,43 +7,42 @@ import (
 	"github.com/doorward/doorward/bench/report"
 )
 
-// TestTheFirstScreenShowsWinsAndLosses compares with the best peer, and shows what is missing.
-func TestTheFirstScreenShowsWinsAndLosses(t *testing.T) {
-	p := &page{figures: report.New(report.NewRun("")), failed: map[string]string{"datapath": "nginx is not installed\nand more", "failover": "no etcd"}}
-	ns := func(name string, value float64) report.Figure {
-		return report.Figure{Name: name, Unit: report.Nanoseconds, Value: value}
+// newSeries returns rounds whose CPU time and rate have the same value.
+func newSeries(name string, values ...float64) series {
+	s := series{name: name}
+	for _, v := range values {
+		s.samples = append(s.samples, sample{cpu: v, rate: v})
 	}
-	p.figures.Add("policies").Row("1000", ns("Doorward", 120), ns("MinIO", 90_000), ns("OPA", 30_000), report.Figure{Name: "Casbin"})
-	proxies := p.figures.Add(peersTable)
-	proxies.Row(tlsGet, ns("gateway", 102), ns("HAProxy", 100), ns("nginx", 200))
-	proxies.Row("any loss", ns("gateway", 300), ns("HAProxy", 400), ns("nginx", 200))
-	proxies.Row("any win", ns("gateway", 100), ns("HAProxy", 400), ns("nginx", 200))
-	p.figures.Add("changes").Row("a rate", report.Figure{Name: "Doorward", Unit: report.PerSecond, Value: 1},
-		report.Figure{Name: "etcd", Unit: report.PerSecond, Value: 3}, report.Figure{Name: "÷ etcd", Unit: report.Ratio, Value: 0.4})
-	p.figures.Add("failover").Row(leaderKilled, ns("p50", 600e6))
-	write := p.figures.Add("write")
-	write.Row("Doorward API, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 2000})
-	write.Row("Doorward over HTTP, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 6000})
-	write.Row("etcd, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 4000})
-	write.Row("Doorward API, 1024 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 2000})
-	write.Row("etcd, 1024 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 6000})
-	table := p.summary()
+	return s
+}
+
+func TestTablesMarkLossesAndTheSummaryHasTheExtremes(t *testing.T) {
+	p := &page{figures: new(report.Report), failed: map[string]string{"stack": "it did not run\nand more"}}
+	minio, etcd := newSeries("MinIO", 100, 100, 100, 100, 100), newSeries("etcd", 100, 100, 100, 100, 100)
+	calls := p.figures.Add("calls")
+	calls.Row("a win", cpuMetric.compare(newSeries("Doorward", 25, 25, 25, 25, 200), minio)...)
+	calls.Row("a small loss", cpuMetric.compare(newSeries("Doorward", 90, 102, 103, 104, 105), minio)...)
+	calls.Row("noise", cpuMetric.compare(newSeries("Doorward", 90, 99, 150, 160, 170), minio)...)
+	writes := p.figures.Add("write")
+	writes.Row("a higher rate", rateMetric.compare(newSeries("Doorward", 200, 200, 200, 200, 200), etcd)...)
+	writes.Row("a lower rate", rateMetric.compare(newSeries("Doorward", 50, 50, 50, 50, 50), etcd, newSeries("etcd, shared", 150, 150, 150, 150, 150))...)
+	p.figures.Add("forms").Row("noise", cpuMetric.compare(newSeries("Doorward", 70, 80, 90, 100, 110), minio)...)
+
+	text := p.summary() + p.table("calls") + p.table("write")
 	for _, want := range []string{
-		"| policy decision, statements: 1000 | OPA | 250× better |",
-		tlsGet + " | HAProxy | level |",
-		"| gateway: any loss | nginx | **1.5× worse** |",
-		"| three nodes: a rate | etcd | **2.5× worse** |",
-		tlsPutUnsigned + " | | not measured: nginx is not installed |",
-		"| built-in server, 32 clients: GET of 4 KiB | | not measured |",
-		"until the next write | | not measured: no etcd |",
-		"| three nodes: Doorward API, 128 writers | etcd | **2.0× worse** |",
-		"| three nodes: Doorward API, 1024 writers | etcd | **3.0× worse** |",
+		"| a win | 25 ns | 100 ns | 0.25 |",
+		"| a small loss | 103 ns | 100 ns | **1.03** |",
+		"| noise | 150 ns | 100 ns | 1.50 (level) |",
+		"| a higher rate | 200/s | 100/s | 2.00 | | |",
+		"| a lower rate | 50/s | 100/s | **0.50** | 150/s | **0.33** |",
+		"| [Identity calls](#identity-calls-beside-minio) | MinIO | 4.0× better | **1.03× worse** |",
+		"a connection for each writer | 2.0× better | **2.0× worse** |",
+		"shared connections | **3.0× worse** | **3.0× worse** |",
+		"(#one-process) | MinIO | level | level |",
+		"(#the-whole-stack) | MinIO | not measured: it did not run | |",
 	} {
-		if !strings.Contains(table, want+"\n") {
-			t.Errorf("no row ends with %q in\n%s", want, table)
+		if !strings.Contains(text, want+"\n") {
+			t.Errorf("no row ends with %q in\n%s", want, text)
 		}
-	}
-	if strings.Contains(table, "any win") || strings.Contains(table, "over HTTP") {
-		t.Errorf("the table has a win that is no headline:\n%s", table)
 	}
 }

@@ -1,22 +1,14 @@
 package main
 
 import (
-	"cmp"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/doorward/doorward/bench/peers/used"
 	"github.com/doorward/doorward/bench/report"
 )
 
-// The columns of the tables of a store that is in use.
-const (
-	usualCPU, usualBytes     = "usual: node CPU", "usual: bytes"
-	tenfoldCPU, tenfoldBytes = "tenfold: node CPU", "tenfold: bytes"
-)
-
-// The rows of the table used/summary. docs/figures_test.go copies slowestPage, and the table used/sizing, into the manual.
+// The rows of the table used/summary. docs/figures_test.go copies worstRestart, and the table used/sizing, into the manual.
 const (
 	slowestPage  = "slowest console page, node CPU time"
 	firstHome    = "sign-in and Home after a restart, node CPU time"
@@ -24,12 +16,9 @@ const (
 	worstRestart = "restart just before a snapshot"
 )
 
-// costliestRows is the number of pages and of commands that are shown for each column.
-const costliestRows = 5
-
 // usedSection measures every console page and list command in a store that is in use, at two sizes.
 func usedSection(p *page) error {
-	versitygw, failed := p.versitygw()
+	versitygw, failed := p.findProgram("versitygw")
 	if failed != nil {
 		return failed
 	}
@@ -81,9 +70,6 @@ func (p *page) addUsedTables(usual, large *used.Result) {
 	addBytes("node memory, peak during import and undo", func(r *used.Result) uint64 { return r.Building.Peak })
 	addBytes("sidecar memory, peak", func(r *used.Result) uint64 { return r.Sidecar.Peak })
 	addBytes("node disk", func(r *used.Result) uint64 { return uint64(r.Disk) })
-
-	p.addCostTable("used/pages", usual.Pages, large.Pages)
-	p.addCostTable("used/commands", usual.Commands, large.Commands)
 }
 
 // highestCPUTime returns the CPU time of the named cost, or the highest of all if name is empty.
@@ -94,27 +80,4 @@ func highestCPUTime(costs []used.Cost, name string) (highest time.Duration) {
 		}
 	}
 	return highest
-}
-
-// addCostTable adds the rows that are among the costliest in any column.
-func (p *page) addCostTable(name string, usual, large []used.Cost) {
-	var rows []report.Row
-	for _, a := range usual {
-		at := slices.IndexFunc(large, func(b used.Cost) bool { return b.Name == a.Name })
-		if at < 0 {
-			continue // it failed, which the section reports
-		}
-		rows = append(rows, report.Row{Name: a.Name, Figures: []report.Figure{
-			{Name: usualCPU, Unit: report.Nanoseconds, Value: float64(a.Processor)}, {Name: usualBytes, Unit: report.ByteCount, Value: float64(a.Bytes)},
-			{Name: tenfoldCPU, Unit: report.Nanoseconds, Value: float64(large[at].Processor)}, {Name: tenfoldBytes, Unit: report.ByteCount, Value: float64(large[at].Bytes)},
-		}})
-	}
-	table, shown := p.figures.Add(name, "measured", len(rows)), map[string]bool{}
-	for _, column := range []string{tenfoldBytes, usualBytes, tenfoldCPU, usualCPU} {
-		slices.SortStableFunc(rows, func(a, b report.Row) int { return cmp.Compare(b.Get(column), a.Get(column)) })
-		for _, row := range rows[:min(len(rows), costliestRows)] {
-			shown[row.Name] = true
-		}
-	}
-	table.Rows = slices.DeleteFunc(rows, func(row report.Row) bool { return !shown[row.Name] })
 }
