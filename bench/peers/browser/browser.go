@@ -46,12 +46,6 @@ func (b *Browser) Close() error {
 	return errors.Join(b.to.Close(), b.cmd.Wait(), b.from.Close())
 }
 
-// Visit opens a URL in a new browser context with an empty cache. Once the document has started to load, it runs script as the
-// body of an async function, and decodes the return value into result.
-func (b *Browser) Visit(url, script string, result any) error {
-	return b.InTab(url, func(tab Tab) error { return tab.Run(script, result) })
-}
-
 // Tab is an open page.
 type Tab struct {
 	browser *Browser

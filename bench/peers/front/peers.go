@@ -133,7 +133,8 @@ func (d *DataPath) startVersitygw(ctx context.Context, program string) (Route, e
 	}
 	env := []string{
 		"ROOT_ACCESS_KEY=" + string(d.Root.AccessKeyID), "ROOT_SECRET_KEY=" + d.Root.Secret,
-		"VGW_S3_ACCESS_KEY=" + string(backend.AccessKeyID), "VGW_S3_SECRET_KEY=" + backend.Secret, "AWS_EC2_METADATA_DISABLED=true",
+		"VGW_S3_ACCESS_KEY=" + string(backend.AccessKeyID), "VGW_S3_SECRET_KEY=" + backend.Secret,
+		"AWS_EC2_METADATA_DISABLED=true", "AWS_CA_BUNDLE=", // it does not start with a bundle
 	}
 	files := filepath.Join(d.dir, "versitygw")
 	err = d.run(ctx, files+".log", env, func() error { return checkListening(address) }, program,

@@ -20,7 +20,7 @@ func releaseGatewaySection(p *page) error {
 }
 
 func (p *page) compareGateways(ours, released *front.DataPath) error {
-	const rounds = 25
+	const rounds = 21
 	table := p.figures.Add("release-gateway", "rounds", rounds)
 	addRow := func(name string, pair []series) {
 		pair[0].name, pair[1].name = "Doorward", releaseName
@@ -62,7 +62,7 @@ func (p *page) compareReleasedWrites(ours, released *cluster) error {
 	for _, w := range []write{{assumeWithPolicy, 128}, {assumeWithPolicy, 1024}, {assumeRole, 128}, {putUserPolicy, 128}, {atFollower, 1}} {
 		rounds := 5
 		if w.call == assumeWithPolicy {
-			rounds = 9
+			rounds = 7
 		}
 		all, err := p.runRounds(rounds, p.writeTo("Doorward", ours, w), p.writeTo(releaseName, released, w))
 		if err != nil {

@@ -36,7 +36,7 @@ type series struct {
 // runRounds alternates between the products. An additional first round warms up.
 func (p *page) runRounds(rounds int, products ...product) ([]series, error) {
 	if p.short {
-		rounds = 1
+		rounds = min(rounds, p.rounds)
 	}
 	all := make([]series, len(products))
 	for round := range 1 + rounds {

@@ -41,12 +41,9 @@ func withDataPath(ctx context.Context, program string, use func(*front.DataPath)
 func (p *page) measureTraffic(path *front.DataPath, t traffic, rounds int, routes ...front.Route) ([]series, error) {
 	ctx, cancel := context.WithCancel(p.ctx)
 	defer cancel() // closes the clients' connections
-	method, payload := http.MethodGet, front.EncodeSHA256(nil)
-	if t.upload != nil {
-		method, payload = http.MethodPut, path.Encode(t.upload, t.size)
-	}
 	var proxies []product
 	for _, route := range routes {
+		method, payload := t.encodeFor(path, route)
 		door, err := route.Send(ctx, method, t.size, t.clients, payload)
 		if err != nil {
 			return nil, err
@@ -58,6 +55,16 @@ func (p *page) measureTraffic(path *front.DataPath, t traffic, rounds int, route
 		return nil, fmt.Errorf("%s: %w", t.name, err)
 	}
 	return all, nil
+}
+
+func (t traffic) encodeFor(path *front.DataPath, route front.Route) (method string, _ front.Payload) {
+	switch {
+	case t.upload == nil:
+		return http.MethodGet, front.EncodeSHA256(nil)
+	case route.Name == front.Versitygw: // it cannot pass a trailer to a server without TLS
+		return http.MethodPut, path.Encode(front.EncodeUnsigned, t.size)
+	}
+	return http.MethodPut, path.Encode(t.upload, t.size)
 }
 
 // sendThrough counts all CPU time since the last round of logged traffic, because a proxy writes its log while others have their turn.

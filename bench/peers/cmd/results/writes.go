@@ -11,7 +11,7 @@ import (
 	"github.com/doorward/doorward/bench/report"
 )
 
-const writeRounds = 5
+const writeRounds = 7
 
 // writeSection compares writes to three nodes with etcd.
 func writeSection(p *page) error {
