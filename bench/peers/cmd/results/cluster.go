@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/bench"
+	"github.com/doorward/doorward/bench/load"
 	"github.com/doorward/doorward/bench/report"
 	"github.com/doorward/doorward/bench/stores"
 	"github.com/doorward/doorward/bench/workload"
@@ -92,12 +93,16 @@ func (p *page) openChangeDoors(c *cluster) error {
 		return err
 	}
 	admin, err := bench.NewAPI(c.store.Nodes[term.Node].API, rootKey(c.store), writers)
-	for n := 0; n < users && err == nil; n++ {
-		err = admin.Call(p.ctx, "iam", "CreateUser", nil, "UserName", fmt.Sprint("holder", n))
-	}
 	if err != nil {
 		return err
 	}
+	err = load.Plan{Workers: 16, Calls: users, For: time.Hour}.Run(p.ctx, func(_ int, n uint64) error {
+		return admin.Call(p.ctx, "iam", "CreateUser", nil, "UserName", fmt.Sprint("holder", n))
+	}).Err
+	if err != nil {
+		return err
+	}
+	admin.Close() // the node would close the idle connections before the first round
 	var calls atomic.Uint64
 	c.doors[putUserPolicy] = new(admin.Door(p.ctx, putUserPolicy, "iam", "PutUserPolicy", func() []string {
 		return []string{"UserName", fmt.Sprint("holder", calls.Add(1)%users), "PolicyName", "table", "PolicyDocument", workload.TablePolicy(rand.Text())}

@@ -47,10 +47,12 @@ func releaseFormSection(p *page) error {
 func (p *page) compareForms(name string, pair ...starter) error {
 	return p.withServices(pair, func(all []service) error {
 		for _, s := range all {
-			for n := 0; n < manyVersions && s.versioned != nil; n++ {
-				if err := s.versioned.Send(p.ctx, 0, http.MethodPut, "/one", make([]byte, 4<<10)); err != nil {
-					return fmt.Errorf("%s: %w", s.name, err)
-				}
+			if s.versioned == nil {
+				continue
+			}
+			overwrite := stackRequest{Request: files.Request{Method: http.MethodPut, Path: "/one", Body: make([]byte, 4<<10)}, count: manyVersions}
+			if err := overwrite.sendAll(p.ctx, s.versioned, 1); err != nil {
+				return fmt.Errorf("%s: %w", s.name, err)
 			}
 		}
 		return p.compareServices(name, formRequests, files.MaxClients, all)

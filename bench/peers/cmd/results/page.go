@@ -99,7 +99,7 @@ func loadPage(dir string, from sheet) (*page, error) {
 }
 
 // details are the columns that only the saved measurements have.
-var details = []string{"p90", "p99.9", "max"}
+var details = []string{"p90", "p99.9", "max", "failed"}
 
 // table returns a table as Markdown, with all its rows, or nothing if it was not measured.
 func (p *page) table(name string) string {

@@ -20,6 +20,9 @@ const (
 	versitygwServer = "versitygw"
 )
 
+// shortDivisor reduces the requests and the objects of a dry run.
+const shortDivisor = 50
+
 // contents is what a service has in addition to a folder of 1,000 objects.
 type contents struct{ hasVersions, hasHugeFolder bool }
 
@@ -87,7 +90,11 @@ func (p *page) startService(stacks *files.Stacks, from starter) (s service, err 
 		return s, err
 	}
 	if from.hasHugeFolder {
-		if err := s.plain.LinkObjects("many", "huge", 1000*hugePages); err != nil {
+		objects := 1000 * hugePages
+		if p.short {
+			objects /= shortDivisor
+		}
+		if err := s.plain.LinkObjects("many", "huge", objects); err != nil {
 			return s, err
 		}
 	}
@@ -128,6 +135,9 @@ func (p *page) compareServices(name string, requests []stackRequest, clients int
 // listProducts omits the services without versioning for a versioned request.
 func (p *page) listProducts(r stackRequest, clients int, services []service) (products []product) {
 	r.Body = make([]byte, r.size)
+	if p.short {
+		r.count = max(1, r.count/shortDivisor)
+	}
 	if r.isLarge {
 		clients = 1
 	}
