@@ -1,4 +1,4 @@
-// Command results measures Doorward and its peers in one run, and writes RESULTS.md, CAPACITY.md and their plots
+// Command results measures Doorward and its peers, and writes RESULTS.md, CAPACITY.md and their plots
 // into the current folder. It prints the comparison with the last release.
 //
 // Each part is measured in its own process and saved as a file, so a part that fails, crashes or hangs does not

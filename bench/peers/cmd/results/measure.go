@@ -19,8 +19,8 @@ import (
 	"github.com/doorward/doorward/bench/report"
 )
 
-// A part is canceled after partTimeout, and killed if it has not stopped its servers after stopTimeout.
-const partTimeout, stopTimeout = 20 * time.Minute, 30 * time.Second
+// A part is canceled after partTimeout, and killed if it has not stopped its servers and unmounted their file systems after stopTimeout.
+const partTimeout, stopTimeout = 20 * time.Minute, 2 * time.Minute
 
 // measureParts runs program once for each part. Afterwards each part has a saved file, with its error if it failed.
 func (o options) measureParts(ctx context.Context, program string, run report.Run, parts []part) error {
