@@ -27,6 +27,9 @@ const FirstUID, gid = 20000, 1000
 // MaxClients is the number of connections that a [Server] keeps open.
 const MaxClients = 32
 
+// idleTimeout is below MinIO's 30 seconds. An upload fails if the server closes its connection at the same moment.
+const idleTimeout = 20 * time.Second
+
 var key = sigv4.Credentials{AccessKeyID: "bench", Secret: "only-for-a-private-socket"}
 
 var (
@@ -105,7 +108,7 @@ func connect(ctx context.Context, p *process.Process, network, address, method s
 		return new(net.Dialer).DialContext(ctx, network, address)
 	}
 	s := &Server{Process: p, address: address, url: "http://s3", key: key, bucket: "bench"}
-	s.client = &http.Client{Transport: &http.Transport{DialContext: dial, DisableCompression: true, MaxIdleConnsPerHost: MaxClients}}
+	s.client = &http.Client{Transport: &http.Transport{DialContext: dial, DisableCompression: true, MaxIdleConnsPerHost: MaxClients, IdleConnTimeout: idleTimeout}}
 	if err := s.await(ctx, method); err != nil {
 		return nil, errors.Join(err, p.Kill())
 	}

@@ -57,7 +57,9 @@ func NewStacks(dir string) (*Stacks, error) {
 	trusted := x509.NewCertPool()
 	trusted.AppendCertsFromPEM(authority.Certificate())
 	s := &Stacks{dir: dir, pemFile: filepath.Join(dir, "public.crt")} // MinIO needs these two names
-	s.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}, DisableCompression: true, MaxIdleConnsPerHost: MaxClients}}
+	s.client = &http.Client{Transport: &http.Transport{
+		TLSClientConfig: &tls.Config{RootCAs: trusted}, DisableCompression: true, MaxIdleConnsPerHost: MaxClients, IdleConnTimeout: idleTimeout,
+	}}
 	return s, errors.Join(os.WriteFile(s.pemFile, slices.Concat(certificate, authority.Certificate()), 0o600), os.WriteFile(s.keyFile(), key, 0o600))
 }
 
