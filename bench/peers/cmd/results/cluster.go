@@ -135,7 +135,11 @@ func (p *page) writeTo(name string, c *cluster, w write) product {
 			if err != nil {
 				return err
 			}
-			r, err := p.planWrites(w.writers).Drive(p.ctx, *c.doors[w.call], w.writers)
+			door := *c.doors[w.call]
+			if p.short {
+				door.Ready = nil // signing ahead takes longer than the round
+			}
+			r, err := p.planWrites(w.writers).Drive(p.ctx, door, w.writers)
 			if err != nil {
 				return err
 			}
