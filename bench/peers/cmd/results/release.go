@@ -59,7 +59,8 @@ func releaseChangeSection(p *page) error {
 
 func (p *page) compareReleasedWrites(ours, released *cluster) error {
 	costs, others := p.figures.Add("release-changes"), p.figures.Add("release-changes/rates")
-	for _, w := range []write{{assumeWithPolicy, 128}, {assumeWithPolicy, 1024}, {assumeRole, 128}, {putUserPolicy, 128}, {atFollower, 1}} {
+	// The first two doors do not follow an election, which many writers can cause.
+	for _, w := range []write{{atFollower, 1}, {putUserPolicy, 128}, {assumeRole, 128}, {assumeWithPolicy, 128}, {assumeWithPolicy, maxWriters}} {
 		rounds := 5
 		if w.call == assumeWithPolicy {
 			rounds = 7

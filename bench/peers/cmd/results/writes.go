@@ -18,13 +18,16 @@ func writeSection(p *page) error {
 	return p.withCluster(p.doorward, func(ours *cluster) error {
 		return p.withEtcd(maxWriters, func(theirs *etcd.Cluster) error {
 			table := p.figures.Add("write", "etcd", theirs.Version, "rounds", writeRounds)
+			if err := p.compareAtFollowers(table, ours, theirs); err != nil { // before many writers can cause an election
+				return err
+			}
 			for _, writers := range []int{1, 16, 128, maxWriters} {
 				if err := p.compareWrites(table, ours, theirs, writers); err != nil {
 					return fmt.Errorf("%d writers: %w", writers, err)
 				}
 			}
 			table.Settings = append(table.Settings, report.Setting{Name: "rounds repeated after an election", Value: fmt.Sprint(ours.leader.Elections)})
-			return p.compareAtFollowers(table, ours, theirs)
+			return nil
 		})
 	})
 }
