@@ -124,7 +124,7 @@ func (s *Site) lastProcess() *process.Process {
 func (s *Site) serve(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Server", "MinIO")
 	if r.Method == http.MethodPut {
-		w.Header().Set("ETag", `"stub"`) // versitygw needs one
+		w.Header().Set("ETag", `"stub"`)   // versitygw needs one
 		_, _ = io.Copy(io.Discard, r.Body) // the client reports a truncated upload
 		return
 	}
