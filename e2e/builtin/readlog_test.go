@@ -40,7 +40,7 @@ func TestAContainerLogsReadsAndRecordsItsRestore(t *testing.T) {
 		return strings.Contains(s.run("activity s3://trials/patients/ --output csv"), ",,patients/,/\n")
 	})
 	out = s.run("activity s3://trials/patients/")
-	for _, want := range []string{"ListObjectsV2", "Searched the folder", "Reads of trials are logged since", "did not log all of these reads"} {
+	for _, want := range []string{"ListObjectsV2", "Searched the folder", "Reads of trials are logged since", "may not have logged all of these reads"} {
 		s.expect(want, out)
 	}
 	s.expect("add a slash: s3://trials/patients/", s.run("activity s3://trials/patients"))
