@@ -16,7 +16,7 @@ import (
 // Bounds of an aws-chunked body. A chunk line holds a size and a signature; S3
 // knows a handful of trailers, each with a short value.
 const (
-	chunkBuffer   = 4 << 10 // also the longest line
+	chunkBuffer   = 512 // also the longest line; the data of a chunk mostly bypasses it
 	maxChunkLine  = 256
 	maxTrailers   = 16
 	maxSizeDigits = 15 // 60 bits, which no int64 overflows
@@ -36,7 +36,8 @@ type chunkedBody struct {
 	inside    bool  // a chunk has begun and its end is not checked yet
 	digest    hash.Hash
 	signature string // of the current chunk
-	trailer   *trailer
+	trailer   trailer
+	body      Body // reads from this; here, to save an allocation
 }
 
 func newChunkedBody(c *Credential, f *head.Index, chain Links, src io.Reader) (*Body, error) {
@@ -52,9 +53,8 @@ func newChunkedBody(c *Credential, f *head.Index, chain Links, src io.Reader) (*
 	if chain != nil {
 		b.digest = sha256.New()
 	}
-	var err error
-	b.trailer, err = newTrailer(c.body, f.Value(head.Trailer))
-	return &Body{mode: b}, err
+	b.body.mode = b
+	return &b.body, b.trailer.announce(c.body, f.Value(head.Trailer))
 }
 
 // Read returns data of the current chunk, after checking the chunk before it.

@@ -26,6 +26,7 @@ type trailer struct {
 	announced bool // the body mode has trailers
 	bare      bool // a line ended in LF alone
 	sums      []checksum
+	first     [1]checksum // the memory of sums, unless there are more
 }
 
 // checksum is one announced trailer.
@@ -85,24 +86,26 @@ func (b *Body) Trailers() (all []Header) {
 	return all
 }
 
-func newTrailer(mode BodyMode, names string) (*trailer, error) {
-	t := &trailer{announced: mode == BodyStreamingTrailer || mode == BodyUnsignedTrailer || mode == BodyStreamingECDSATrailer}
+// announce takes the names in x-amz-trailer.
+func (t *trailer) announce(mode BodyMode, names string) error {
+	t.sums = t.first[:0]
+	t.announced = mode == BodyStreamingTrailer || mode == BodyUnsignedTrailer || mode == BodyStreamingECDSATrailer
 	if t.announced != (names != "") {
-		return nil, errorf(InvalidRequest, "x-amz-trailer and the kind of x-amz-content-sha256 must agree whether the body has trailers.")
+		return errorf(InvalidRequest, "x-amz-trailer and the kind of x-amz-content-sha256 must agree whether the body has trailers.")
 	}
 	if !t.announced {
-		return t, nil
+		return nil
 	}
 	for name := range strings.SplitSeq(names, ",") {
 		name = strings.ToLower(head.Trim(name))
 		digest := NewChecksum(name)
 		if digest == nil || len(t.sums) == maxTrailers || t.find(name) != nil {
-			return nil, errorf(InvalidRequest, "The value specified in the x-amz-trailer header is not supported: %q.", name)
+			return errorf(InvalidRequest, "The value specified in the x-amz-trailer header is not supported: %q.", name)
 		}
 		t.sums = append(t.sums, checksum{name: name, digest: digest})
 	}
 	slices.SortFunc(t.sums, func(a, b checksum) int { return strings.Compare(a.name, b.name) })
-	return t, nil
+	return nil
 }
 
 func (t *trailer) find(name string) *checksum {
