@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"fmt"
+	"maps"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -49,5 +50,27 @@ func TestMetricsByAccountAreBounded(t *testing.T) {
 	p.observe(&gateway.Record{Account: "111111111111", Bucket: "bucket-1", Refused: true})
 	if n := series(t, p.requests)[[2]string{"111111111111", "bucket-1"}]; n != 1 {
 		t.Errorf("a refused request counts for the bucket: %v", n)
+	}
+}
+
+func TestEveryPayerKeepsItsOwnCountersBeyondTheLimit(t *testing.T) {
+	t.Parallel()
+	const accounts, rounds = 3 * maxPayers, 2
+	p := newPayers()
+	for range rounds {
+		for n := range accounts {
+			p.observe(&gateway.Record{Account: iam.AccountID(fmt.Sprint(n)), Bucket: "b", Received: 3, Sent: 5})
+		}
+	}
+	want := map[[2]string]float64{{otherPayers, otherPayers}: maxPayers * rounds}
+	for n := range maxPayers {
+		want[[2]string{fmt.Sprint(n), "b"}] = rounds
+		want[[2]string{fmt.Sprint(maxPayers + n), otherPayers}] = rounds
+	}
+	for each, counter := range map[float64]prometheus.Collector{1: p.requests, 3: p.received, 5: p.sent} {
+		got := series(t, counter)
+		if !maps.EqualFunc(got, want, func(value, requests float64) bool { return value == each*requests }) {
+			t.Errorf("with %v for each request: %d series, and %v for the others", each, len(got), got[[2]string{otherPayers, otherPayers}])
+		}
 	}
 }
