@@ -84,7 +84,7 @@ func (x *exchange) decodeBody() (body io.ReadCloser, length int64, err error) {
 	}
 	var links sigv4.Links
 	if claim.Kind() != sigv4.Anonymous && claim.Body() != sigv4.BodyUnsignedTrailer {
-		if links, err = x.gateway.config.Sidecar.Links(x.in.Context(), &claim); err != nil {
+		if links, err = x.gateway.config.Sidecar.Links(x.in.Context(), new(claim)); err != nil {
 			return nil, 0, err
 		}
 	}
@@ -120,6 +120,7 @@ type verifyingReader struct {
 	from   io.Reader // returns io.EOF only if verification succeeds
 	left   int64
 	failed atomic.Pointer[error] // the read or verification error, if any
+	beyond [1]byte
 }
 
 func (p *verifyingReader) Read(b []byte) (n int, err error) {
@@ -133,7 +134,7 @@ func (p *verifyingReader) Read(b []byte) (n int, err error) {
 		n, err = p.readLastByte(b)
 	}
 	if err != nil && err != io.EOF {
-		p.failed.Store(&err)
+		p.failed.Store(new(err))
 	}
 	return n, err
 }
@@ -145,16 +146,15 @@ func (p *verifyingReader) readLastByte(b []byte) (n int, err error) {
 			return 0, err
 		}
 	}
-	if err := expectEOF(p.from); err != nil {
+	if err := expectEOF(p.from, &p.beyond); err != nil {
 		return 0, err
 	}
 	n, p.left = int(p.left), 0
 	return n, io.EOF
 }
 
-// expectEOF returns nil if body is at EOF, and an error if it has more bytes or the read fails.
-func expectEOF(body io.Reader) error {
-	var beyond [1]byte
+// expectEOF returns nil if body is at EOF, and an error if it has more bytes or the read fails. It overwrites beyond.
+func expectEOF(body io.Reader, beyond *[1]byte) error {
 	switch _, err := io.ReadFull(body, beyond[:]); {
 	case errors.Is(err, io.EOF):
 		return nil

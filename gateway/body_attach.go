@@ -58,7 +58,7 @@ func (x *exchange) attachBody(out *http.Request) (err error) {
 	}
 	if names := x.in.Header.Get("X-Amz-Trailer"); x.unframed != nil && names != "" && x.forwardsChecksums() {
 		if x.backend.config.isLocal { // x.verifier verifies the trailer, and the server computes the same checksum
-			out.Header["X-Amz-Trailer"] = []string{names}
+			out.Header["X-Amz-Trailer"] = x.newValues(names)
 		} else {
 			x.frame(out, x.unframed, names)
 		}
@@ -72,9 +72,9 @@ func (x *exchange) attachBody(out *http.Request) (err error) {
 				return err
 			}
 		}
-		out.Body = http.NoBody
+		out.Body = nil // net/http would copy from NoBody
 	}
-	out.Header[contentSum] = []string{payload}
+	out.Header[contentSum] = x.newValues(payload)
 	unproven := x.operation.Has(s3.StoresBody) && out.ContentLength > 0 && payload == sigv4.UnsignedPayload && len(headerChecksums(out.Header)) == 0
 	// Parts need no trailer: a client does not complete an upload with a failed part, and versitygw would require the
 	// part's checksum again at completion.

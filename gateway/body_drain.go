@@ -40,6 +40,16 @@ type upload struct {
 	endedBy       atomic.Pointer[sigv4.Error]
 }
 
+// wrapBody returns a copy of r whose body is an upload. net/http inspects the body of the original.
+func wrapBody(r *http.Request) (*http.Request, *upload) {
+	both := &struct {
+		request http.Request
+		body    upload
+	}{request: *r, body: upload{from: r.Body}}
+	both.request.Body = &both.body
+	return &both.request, &both.body
+}
+
 func (u *upload) Read(b []byte) (int, error) {
 	u.waits.Add(1)
 	n, err := u.from.Read(b)

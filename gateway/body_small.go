@@ -18,6 +18,7 @@ const maxSmallUpload = 32 << 10
 type smallUpload struct {
 	bytes.Reader
 	buffer [maxSmallUpload]byte
+	beyond [1]byte
 }
 
 var smallUploads = sync.Pool{New: func() any { return new(smallUpload) }}
@@ -41,7 +42,7 @@ func (x *exchange) forwardSmallUpload(out *http.Request) (*http.Response, error)
 	content := body.buffer[:out.ContentLength]
 	_, err := io.ReadFull(out.Body, content)
 	if err == nil {
-		err = expectEOF(out.Body)
+		err = expectEOF(out.Body, &body.beyond)
 	}
 	if failed := x.verificationFailure(); failed != nil {
 		return nil, failed

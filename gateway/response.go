@@ -140,7 +140,7 @@ func (x *exchange) setRequestID() string {
 	const name = "X-Amz-Request-Id"
 	header := x.out.Header()
 	if header.Get(name) == "" {
-		header[name] = []string{rand.Text()[:16]}
+		header[name] = x.newValues(rand.Text()[:16])
 	}
 	x.record.ID = header.Get(name)
 	return x.record.ID
