@@ -68,7 +68,7 @@ func run(ctx context.Context) error {
 	if err := (bench.Write{Program: self, Nodes: 3, Writers: []int{clients}, For: long}).Run(ctx, figures); err != nil {
 		return err
 	}
-	if err := (bench.STS{Program: self, Nodes: 3, Clients: []int{clients}, For: long}).Run(ctx, figures); err != nil {
+	if err := loadSessions(ctx, bench.Write{Program: self, Nodes: 3, Writers: []int{clients}, For: long}); err != nil {
 		return err
 	}
 	if err := loadGateway(ctx, self, long); err != nil {
