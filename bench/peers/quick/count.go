@@ -72,9 +72,11 @@ func Count() (Counted, error) {
 		if err := end(); err != nil {
 			return c, err
 		}
-		if isCall(name) {
+		switch {
+		case isCall(name):
 			costs = Costs{Bytes: bytes}
-		} else if valgrind != "" {
+		case isDeployed(name):
+		case valgrind != "":
 			if costs.Instructions, err = instructions(valgrind, name); err != nil {
 				return c, fmt.Errorf("%s: %w", name, err)
 			}
@@ -146,6 +148,7 @@ func Compare(to io.Writer, recorded Recorded, counted Counted) error {
 			worse = append(worse, fmt.Errorf("%s allocates %.0f times, recorded are %.0f", name, now.Allocations, before.Allocations))
 		}
 		switch {
+		case isDeployed(name):
 		case now.Instructions == 0:
 			fmt.Fprintf(to, "INSTRUCTIONS OF %s ARE NOT COMPARED: valgrind is not installed\n", name)
 		case comparable && now.Instructions > before.Instructions*(1+Margin):

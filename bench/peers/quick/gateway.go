@@ -32,38 +32,15 @@ var plenty = iam.Limits{Requests: 1 << 50, Upload: 1 << 50, Download: 1 << 50, S
 // If its kind is limited, the caller's account has limits. If it is logged, the gateway also compresses and stores its access log.
 // If it is routed, the bucket is at the second of two servers. A [gatewayFloor] only verifies one signature and creates another.
 func newGatewayWork(method, kind string) (work measure.Work, end func() error, err error) {
-	config, logged := workload.Config{Seed: 1, Keys: 1, Statements: []int{10}}, kind == "logged"
-	config.Buckets = []iam.Bucket{{Name: "project-00000", Account: iam.FirstAccount}}
-	switch kind {
-	case "limited":
-		config.Limits = plenty
-	case "routed":
-		config.Backends, config.Buckets[0].Backend = &iam.Backends{Names: []string{iam.MainBackend, "second"}}, "second"
-	}
-	p, host, err := bench.Inhabit(context.Background(), config)
-	if err != nil {
-		return work, nil, err
-	}
 	behind := &stubBackend{}
-	settings := gateway.Config{
-		Sidecar: gateway.Inside{Authorizer: host.Authorizer}, Backend: &url.URL{Scheme: "http", Host: "127.0.0.1:9000"}, Transport: behind,
-		Key: sigv4.Credentials{AccessKeyID: "backend", Secret: bench.Secret}, Region: workload.Region,
-	}
-	if kind == "routed" {
-		second := settings
-		second.Name, settings.Transport = "second", http.NewFileTransportFS(fstest.MapFS{}) // the first server has no objects
-		settings.MoreBackends = []gateway.Config{second}
-	}
-	if logged {
-		settings.Sidecar, settings.AccessLog.Bucket = loggingSidecar{settings.Sidecar}, v1.AccessLogBucket
-	}
-	g, err := gateway.New(settings)
+	settings := gateway.Config{Backend: &url.URL{Scheme: "http", Host: "127.0.0.1:9000"}, Transport: behind}
+	g, as, end, err := newGateway(kind, settings)
 	if err != nil {
-		return work, host.Close, err
+		return work, end, err
 	}
-	signed, _, err := signClientRequest(methods[method], sigv4.Credentials{AccessKeyID: p.Key(0), Secret: p.Secret(p.Key(0))})
+	signed, _, err := signClientRequest(methods[method], as)
 	if err != nil {
-		return work, host.Close, err
+		return work, end, err
 	}
 	signed.RequestURI, signed.RemoteAddr, signed.Body = signed.URL.RequestURI(), "10.20.30.40:5000", http.NoBody
 	ask := func() error {
@@ -78,7 +55,7 @@ func newGatewayWork(method, kind string) (work measure.Work, end func() error, e
 		return nil
 	}
 	if err := ask(); err != nil {
-		return work, host.Close, err
+		return work, end, err
 	}
 	work.Do = func(n int) {
 		for range n {
@@ -86,11 +63,8 @@ func newGatewayWork(method, kind string) (work measure.Work, end func() error, e
 				panic(err) // the same request has just succeeded
 			}
 		}
-		if !logged {
-			return
-		}
-		if err := g.AccessLog().Flush(context.Background()); err != nil || !g.AccessLog().IsOwnBucket(v1.AccessLogBucket) {
-			panic(fmt.Sprint("the access log is not written: ", err))
+		if kind == "logged" {
+			flushLog(g)
 		}
 	}
 	if kind == gatewayFloor {
@@ -99,7 +73,41 @@ func newGatewayWork(method, kind string) (work measure.Work, end func() error, e
 		verified, made := bench.Floor(signed), bench.Floor(sent)
 		work.Do = func(n int) { verified.Do(n); made.Do(n) }
 	}
-	return work, host.Close, nil
+	return work, end, nil
+}
+
+// newGateway returns a gateway of a kind for the S3 server in settings, and the access key of a caller.
+func newGateway(kind string, settings gateway.Config) (g *gateway.Gateway, as sigv4.Credentials, end func() error, err error) {
+	config := workload.Config{Seed: 1, Keys: 1, Statements: []int{10}}
+	config.Buckets = []iam.Bucket{{Name: "project-00000", Account: iam.FirstAccount}}
+	switch kind {
+	case "limited":
+		config.Limits = plenty
+	case "routed":
+		config.Backends, config.Buckets[0].Backend = &iam.Backends{Names: []string{iam.MainBackend, "second"}}, "second"
+	}
+	p, host, err := bench.Inhabit(context.Background(), config)
+	if err != nil {
+		return nil, as, nil, err
+	}
+	settings.Sidecar, settings.Region = gateway.Inside{Authorizer: host.Authorizer}, workload.Region
+	settings.Key = sigv4.Credentials{AccessKeyID: "backend", Secret: bench.Secret}
+	switch kind {
+	case "routed":
+		second := settings
+		second.Name, settings.Transport = "second", http.NewFileTransportFS(fstest.MapFS{}) // the first server has no objects
+		settings.MoreBackends = []gateway.Config{second}
+	case "logged":
+		settings.Sidecar, settings.AccessLog.Bucket = loggingSidecar{settings.Sidecar}, v1.AccessLogBucket
+	}
+	g, err = gateway.New(settings)
+	return g, sigv4.Credentials{AccessKeyID: p.Key(0), Secret: p.Secret(p.Key(0))}, host.Close, err
+}
+
+func flushLog(g *gateway.Gateway) {
+	if err := g.AccessLog().Flush(context.Background()); err != nil || !g.AccessLog().IsOwnBucket(v1.AccessLogBucket) {
+		panic(fmt.Sprint("the access log is not written: ", err))
+	}
 }
 
 // loggingSidecar reports that the access log is enabled.

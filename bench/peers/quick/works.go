@@ -5,6 +5,7 @@ package quick
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"runtime"
 	"strconv"
 	"strings"
@@ -17,7 +18,7 @@ import (
 
 // names are the works, in the order of the table.
 var names = []string{"verify", "chain/1000", "answer/1", "answer/1000", "clients", "site", "auth", "buckets", "decide/1", "decide/100", "decide/1000",
-	"gateway/GET", "gateway/PUT", "logged/PUT", "limited/GET", "limited/PUT", "routed/GET", newSession, change, assumeRole}
+	"gateway/GET", "gateway/PUT", "logged/PUT", "limited/GET", "limited/PUT", "routed/GET", deployedGET, deployedPUT, newSession, change, assumeRole}
 
 // How often a work is done to warm up its caches, and to count its memory.
 const warmUpTimes, memoryTimes = 64, 1000
@@ -73,6 +74,10 @@ func prepare(name string) (work measure.Work, end func() error, err error) {
 		return newCallWork(sigv4.STS, encodeAssumeRole)
 	case newSession:
 		return newSessionWork()
+	case deployedGET:
+		return newDeployedWork(http.MethodGet)
+	case deployedPUT:
+		return newDeployedWork(http.MethodPut)
 	case "auth":
 		return prepareAuth()
 	case "buckets", bucketsFloor:
