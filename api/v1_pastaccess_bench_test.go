@@ -32,7 +32,7 @@ func (w *world) moveHistory(to *changes.Log) {
 // BenchmarkPastAccess lists a period with 100,000 changes, in which 50,000 users can read a bucket whose policy changes ten times.
 // It reports the CPU time of the process, and the growth of its resident memory.
 func BenchmarkPastAccess(b *testing.B) {
-	for _, source := range []string{"group", "own policy", "bucket policy"} {
+	for _, source := range []string{"group", "own policy", "bucket policy", "tagged users"} {
 		b.Run(source, func(b *testing.B) {
 			w := newWorld(b)
 			log := changes.New(b.TempDir(), changes.Retention{})
@@ -72,7 +72,7 @@ func (w *world) fillPast(log *changes.Log, source string) {
 	w.putGroup("staff", reads)
 	for n := range users {
 		switch name := fmt.Sprint("user-", n); source {
-		case "group":
+		case "group", "tagged users":
 			w.putUser(name, []string{"staff"})
 		case "own policy":
 			w.putUser(name, nil, reads)
@@ -87,10 +87,11 @@ func (w *world) fillPast(log *changes.Log, source string) {
 		w.pass(time.Minute)
 		user := iam.Ref{Account: account, Kind: iam.KindUser, Name: fmt.Sprint("user-", n%users)}
 		document := allow("s3:GetObject", fmt.Sprintf("arn:aws:s3:::project-%d/*", n%997))
-		w.propose(iam.Recorded{
-			Command: iam.PutInlinePolicy{On: user, Policy: iam.InlinePolicy{Name: "project", Document: document}},
-			Record:  []byte(`{"request":"` + strings.Repeat("x", 300) + `"}`),
-		})
+		var change iam.Command = iam.PutInlinePolicy{On: user, Policy: iam.InlinePolicy{Name: "project", Document: document}}
+		if source == "tagged users" { // the walk cannot skip this change
+			change = iam.SetTags{On: user, Set: []iam.Tag{{Key: "project", Value: fmt.Sprint(n % 997)}}}
+		}
+		w.propose(iam.Recorded{Command: change, Record: []byte(`{"request":"` + strings.Repeat("x", 300) + `"}`)})
 		if n%(changed/10) == 0 {
 			w.putBucket("photos", policyNumber(n/(changed/10)+1))
 		}
