@@ -319,14 +319,16 @@ func TestRecordsMayGrow(t *testing.T) {
 		return w.Buf
 	}
 	short := write(2, func(*record.Codec) {})
-	long := write(10, func(w *record.Codec) {
+	long := write(12, func(w *record.Codec) {
 		policy, request, nested := "{}", "", [][]string{{"deep", "er"}}
 		record.Text(w, &policy)
 		record.Text(w, &request)
 		record.Optional(w, new(*iam.Names), nil)
 		record.Text(w, new(string))
 		w.Flag(new(bool))
-		w.Time(new(iam.Time))
+		for range 3 {
+			w.Time(new(iam.Time))
+		}
 		record.List(w, &nested, func(texts *[]string) { record.Texts(w, texts) })
 		w.Flag(new(bool))
 	})
