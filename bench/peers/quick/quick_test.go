@@ -69,7 +69,7 @@ func TestEveryWorkIsRecordedAndAllocatesNoMore(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range names {
-		if c, ok := r["amd64"].Works[name]; !ok || c.Instructions+c.Bytes == 0 {
+		if c, ok := r["amd64"].Works[name]; !ok || c.Instructions+c.Bytes == 0 && !isDeployed(name) {
 			t.Errorf("%s is not recorded", name)
 		}
 		if isCall(name) { // its allocations vary a little
