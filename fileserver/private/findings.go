@@ -31,6 +31,7 @@ func (b *Backend) Findings() fileserver.Findings {
 	}
 	if found[fileprotocol.DiskFailing] == nil { // otherwise this could hang
 		found[fileprotocol.FilesDamaged] = b.damaged.describe()
+		found[fileprotocol.DirectoryUnavailable] = b.describeUnmounted()
 		found[fileprotocol.VersionsMissing] = b.describeUnproven()
 		if cause := b.pause.describe(); cause != "" {
 			found[fileprotocol.ExpiryPaused] = []string{cause}

@@ -29,6 +29,9 @@ func (l layout) pruned() string { return filepath.Join(l.metadata, "pruned") }
 // served has a file for each directory of objects that has been served with this metadata.
 func (l layout) served() string { return filepath.Join(l.metadata, "served") }
 
+// mounted has an empty file for each bucket that has a mount of its own.
+func (l layout) mounted() string { return filepath.Join(l.metadata, "mounted") }
+
 // attributeFiles holds all attributes if there are no extended attributes. It exists only then.
 func (l layout) attributeFiles() string { return filepath.Join(l.metadata, "attribute-files") }
 

@@ -68,6 +68,9 @@ func (b *Backend) CheckRequest(r *call.Request) error {
 	if err := checkKind(info); err != nil {
 		return err
 	}
+	if b.lacksMount(r.Bucket) {
+		return errUnmounted
+	}
 	if err := checkPath(object); err != nil || r.Operation.Has(s3.Reads) {
 		return err
 	}

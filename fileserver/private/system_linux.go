@@ -21,3 +21,10 @@ func readCreation(path string) time.Time {
 	}
 	return time.Unix(stat.Btime.Sec, int64(stat.Btime.Nsec))
 }
+
+// isMountPoint does not wait for a network file system. It is false before Linux 5.8.
+func isMountPoint(path string) bool {
+	var stat unix.Statx_t
+	err := unix.Statx(unix.AT_FDCWD, path, unix.AT_SYMLINK_NOFOLLOW|unix.AT_STATX_DONT_SYNC, 0, &stat)
+	return err == nil && stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+}

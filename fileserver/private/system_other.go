@@ -15,3 +15,6 @@ const errNoAttribute = unix.ENOATTR
 
 // readCreation returns the zero time, because macOS moves the creation of a file back when the file gets an older date.
 func readCreation(string) time.Time { return time.Time{} }
+
+// isMountPoint is false, because only Linux reports that.
+func isMountPoint(string) bool { return false }
