@@ -24,9 +24,8 @@ func deleteBucket(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, erro
 	if err := checkDeletion(c, b); err != nil {
 		return nil, answer, err
 	}
-	if first := c.View.Store().Account; !isWitnessed(c) && b.Account != first && HasRules(c, b.Name) { // the bucket stays
-		return nil, answer, iam.Errorf(s3.InvalidArgument, "The S3 server still has the bucket %s, whose rules would apply to the objects of its next owner. "+
-			"First run `doorward bucket assign %[1]s %s`.", b.Name, first)
+	if err := checkAbandonedRules(c, b); err != nil {
+		return nil, answer, err
 	}
 	switch state := c.HTTP.Header.Get(stateHeader); {
 	case state == "", state == "deleted" && isUnchangedSinceDecision(c, b):
@@ -39,6 +38,21 @@ func deleteBucket(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, erro
 		return nil, answer, nil
 	}
 	return iam.DeleteBucket{Name: b.Name}, answer, nil
+}
+
+// checkAbandonedRules fails if a tenant's bucket would stay at the S3 server with its rules, and warns if that is unknown.
+func checkAbandonedRules(c *call.Call, b Bucket) error {
+	first := c.View.Store().Account
+	if isWitnessed(c) || b.Account == first {
+		return nil
+	}
+	results := surveyRules(c, []string{b.Name})
+	if results[0].Found != nil {
+		return iam.Errorf(s3.InvalidArgument, "The S3 server still has the bucket %s, whose rules would apply to the objects of its next owner. "+
+			"First run `doorward bucket assign %[1]s %s`.", b.Name, first)
+	}
+	warnOfUnread(c, results, first)
+	return nil
 }
 
 // isAlreadyDeleted reports whether a gateway's deletion finds no record, as after a concurrent one. That needs no permission: the

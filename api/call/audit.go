@@ -78,7 +78,7 @@ func (c *Call) entry(label string, code iam.Code) audit.Record {
 	account := c.chooseLoggedAccount(label, r.Parameters, code)
 	if code == "" {
 		r.Outcome, r.Calls, r.Gave = "ok", c.calls, c.granted
-		r.Accounts = slices.DeleteFunc(slices.Clone(c.affectedAccounts), func(id iam.AccountID) bool { return id == account })
+		r.Accounts = c.listOtherAccounts(account)
 		r.Issued = c.issued
 	}
 	r.IssuedBy = c.issuers()

@@ -57,3 +57,15 @@ func (c *Request) isOtherAccount(name string) bool {
 	a, err := c.AccountNamed(name)
 	return err != nil || a.ID != c.Caller.Account
 }
+
+// NoteAffected puts a call into the log of an account in which it changes something outside the store. It precedes the proposal.
+func (c *Call) NoteAffected(account iam.AccountID) { c.notedAccount = account }
+
+// listOtherAccounts returns the further accounts whose logs get a successful call.
+func (c *Call) listOtherAccounts(logged iam.AccountID) []iam.AccountID {
+	all := slices.Clone(c.affectedAccounts)
+	if c.notedAccount != "" && !slices.Contains(all, c.notedAccount) {
+		all = append(all, c.notedAccount)
+	}
+	return slices.DeleteFunc(all, func(id iam.AccountID) bool { return id == logged })
+}

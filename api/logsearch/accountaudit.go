@@ -3,6 +3,7 @@ package logsearch
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -66,12 +67,14 @@ func redactRecord(r *audit.Record, account iam.AccountID) {
 	}
 }
 
-// keepBucket returns only the bucket's name from the parameters of a transfer, which both owners know, and nothing of another call.
+// keepBucket returns only the parameters of a transfer that concern both owners, and nothing of another call.
 func keepBucket(r *audit.Record) map[string]string {
 	if r.Action != v1.AssignBucket.Pattern {
 		return nil
 	}
-	return map[string]string{v1.BucketName.Name: r.Parameters[v1.BucketName.Name]}
+	kept := maps.Clone(r.Parameters)
+	maps.DeleteFunc(kept, func(name, _ string) bool { return name != v1.BucketName.Name && name != v1.DeleteRules.Name })
+	return kept
 }
 
 // A sequence number counts the calls of all accounts, so markers are encrypted.
