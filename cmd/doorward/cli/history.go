@@ -34,7 +34,7 @@ modification. For policies, the statements that differ are shown.
 				return err
 			}
 			if since != "" {
-				defer a.say("The history begins at %s. Older changes are not retained: the node settings history.keep_days and history.keep_mib control the retention.", since)
+				defer a.say("The history begins at %s. Older changes have exceeded the node setting history.keep_days or history.keep_mib, or were lost with a disk or in a recovery.", since)
 			}
 			return a.listChanges(changes)
 		}),
