@@ -16,6 +16,7 @@ import (
 type facts struct {
 	now, created       time.Time
 	cluster            nodeapi.Diagnosis
+	level              uint16 // the cluster version
 	maxStaleness       time.Duration
 	hosts              *nodeapi.Sidecars // nil if the caller is not allowed to list them
 	enrolled           []*iam.Enrolment  // of hosts
@@ -41,6 +42,7 @@ func gatherFacts(ctx context.Context, n *call.Node, v *state.View, withHosts boo
 		frozen:       listFrozen(v),
 		findBucket:   v.Bucket,
 		cluster:      n.Cluster.Diagnose(ctx),
+		level:        v.Level(),
 		maxStaleness: time.Duration(iam.Or(v.Settings().MaxStaleness, iam.DefaultMaxStaleness)) * time.Second,
 	}
 	f.listRecordedBefore = func(server string, before time.Time) []string { return listRecordedBefore(n, v, server, before) }

@@ -113,12 +113,20 @@ func (c *checker) diagnoseHost(s *nodeapi.Sidecar) []health.Finding {
 	case s.Staleness > maxHostLag:
 		f = health.HostLagging.New("its state is %v old", age)
 	default:
-		return health.Decode(s.Status.Warning, health.Unrecognized)
+		return append(c.checkLevel(s), health.Decode(s.Status.Warning, health.Unrecognized)...)
 	}
 	if f.Condition == health.HostDisconnected && s.Enrolment != "" {
 		f.Cause += "; its join token is " + s.Enrolment
 	}
 	return []health.Finding{f}
+}
+
+// checkLevel finds a host that was down or was rolled back after the cluster version had risen. Nodes serve it while it can read the state.
+func (c *checker) checkLevel(s *nodeapi.Sidecar) []health.Finding {
+	if s.Level == 0 || s.Level >= c.level {
+		return nil
+	}
+	return []health.Finding{health.HostTooOld.New("its version %s is before cluster version %d, so it can allow what other hosts deny", s.Version, c.level)}
 }
 
 // chooseTokenKind returns one of the two names of the join token for an S3 host.

@@ -17,3 +17,21 @@ func TestOnlyAHostBelowTheFloorIsCalledRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestAConnectedHostBelowTheClusterVersionIsAWarning(t *testing.T) {
+	for name, row := range map[string]struct {
+		host, cluster uint16
+		wantsWarning  bool
+	}{
+		"it was rolled back alone": {20, 21, true},
+		"it delays the version":    {20, 20, false},
+		"it is upgraded":           {21, 21, false},
+		"its level is unknown":     {0, 21, false},
+	} {
+		c := checker{facts: &facts{level: row.cluster}}
+		found := c.diagnoseHost(&nodeapi.Sidecar{Connected: true, Serves: true, Level: row.host})
+		if health.Has(found, health.HostTooOld) != row.wantsWarning {
+			t.Errorf("%s: %v", name, found)
+		}
+	}
+}

@@ -24,7 +24,7 @@ var (
 	HostTooOld = declare(Condition{
 		Code: "host_too_old", Component: Host, Severity: Warning,
 		Title:   "An S3 host is too old for the store",
-		Summary: "Nodes of this release reject it, so changes and revocations do not reach it.",
+		Summary: "It does not receive all changes and revocations, or does not enforce them.",
 		Remedy:  "Upgrade that host.",
 	})
 	HostRejected = declare(Condition{
