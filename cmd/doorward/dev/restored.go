@@ -39,5 +39,8 @@ func (p *parts) finishRestore() error {
 			return fmt.Errorf("%s marks a restore, whose gap cannot be written to the access log: %w", path, err)
 		}
 	}
-	return durable.Remove(path)
+	if err := durable.Remove(path); err != nil {
+		return fmt.Errorf("%w: give that file to the user ID %d with chown, and start again", err, os.Getuid())
+	}
+	return nil
 }
