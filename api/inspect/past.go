@@ -88,7 +88,7 @@ func pinHistory(c *call.Call) (_ *call.Call, err error) {
 		return nil, call.Unavailable(err)
 	}
 	if inner.View.Level() < iam.WholeHistoryLevel { // Until the floor is 21: the history omits changes.
-		return nil, iam.Errorf(iam.InvalidInput, "The history records past access from cluster version %d on. Upgrade all nodes; no earlier time can be answered.", iam.WholeHistoryLevel)
+		return nil, iam.Errorf(iam.InvalidInput, "The history records past access from cluster version %d on. Upgrade all nodes, gateways and sidecars; no earlier time can be answered.", iam.WholeHistoryLevel)
 	}
 	return &inner, inner.WaitForHistory()
 }
