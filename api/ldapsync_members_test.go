@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -20,6 +21,7 @@ type ldapSite struct {
 	people
 	failure            error // of all lookups of users
 	sessions, programs map[string]credentials
+	attached           string // the change that has given the contractors their policy
 }
 
 func (s *ldapSite) Find(ctx context.Context, name string) (ldap.Person, error) {
@@ -37,6 +39,7 @@ func newLDAPSite(t *testing.T) *ldapSite {
 	s.world = newWorldAs(t, call.Config{Directories: inFirst(s)})
 	for _, group := range []string{"contractors", "employees"} {
 		s.want(s.changeEntry("attach", "cn="+group, auditorARN), 200, "")
+		s.attached = cmp.Or(s.attached, s.newest())
 		for i := range 6 {
 			name := fmt.Sprint(group[:1], i)
 			s.people[name] = ldap.Person{DN: "uid=" + name, Name: name, Groups: []string{"cn=" + group}}
@@ -133,5 +136,46 @@ func TestDetachFindsEverySpellingOfADN(t *testing.T) {
 		w.want(w.changeEntry("attach", "cn=Équipe Я,dc=org", auditorARN), 200, "")
 		w.want(w.changeEntry("detach", "cn=Equipe Я,dc=org", auditorARN), 404, "NoSuchEntity")
 		w.want(w.changeEntry("detach", typed, auditorARN), 200, "")
+	}
+}
+
+func TestAChangeWarnsOfUsersWhomTheDirectoryDoesNotShow(t *testing.T) {
+	t.Parallel()
+	s := newLDAPSite(t)
+	delete(s.people, "c0")
+	for _, a := range []answer{s.changeEntry("attach", "cn=contractors", s.createDeny()), s.changeEntry("detach", "cn=contractors", auditorARN)} {
+		if a.status != 200 || !strings.Contains(a.header.Get("X-Doorward-Warnings"), "doorward ldap check") {
+			t.Errorf("got %d %v", a.status, a.header)
+		}
+	}
+}
+
+func TestEveryWayToChangeAMappingUpdatesTheMembers(t *testing.T) {
+	t.Parallel()
+	for name, restrict := range map[string]func(*ldapSite){
+		"the undo of an attachment": func(s *ldapSite) {
+			s.mustUndo(s.root, s.attached)
+		},
+		"the undo of the detachment of a Deny": func(s *ldapSite) {
+			closed := s.createDeny()
+			s.want(s.changeEntry("attach", "cn=contractors", closed), 200, "")
+			s.want(s.changeEntry("detach", "cn=contractors", closed), 200, "")
+			detached := s.newest()
+			s.sessions["c0"] = s.signIn("c0")
+			s.want(s.call(s.sessions["c0"], "ListUsers"), 200, "")
+			s.mustUndo(s.root, detached)
+		},
+		"DetachGroupPolicy": func(s *ldapSite) {
+			s.must(s.root, "DetachGroupPolicy", "GroupName", "cn=contractors", "PolicyArn", auditorARN)
+		},
+		"AttachGroupPolicy": func(s *ldapSite) {
+			s.must(s.root, "AttachGroupPolicy", "GroupName", "cn=contractors", "PolicyArn", s.createDeny())
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newLDAPSite(t)
+			restrict(s)
+			s.wantAccess(false, true)
+		})
 	}
 }

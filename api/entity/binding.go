@@ -67,6 +67,23 @@ func CheckBinding(v *state.View, g *iam.Group, entry ldap.Entry) error {
 	return fmt.Errorf("the policies of %s belong to an earlier entry: %s", g.DN, remedy)
 }
 
+// rejectStaleMapping is the error for a mapping whose entry was renamed or moved after the last directory check. A policy could
+// otherwise reach the successor of that entry, or the entry instead of its successor.
+func rejectStaleMapping(g *iam.Group, entry ldap.Entry) error {
+	return iam.Errorf(iam.EntityAlreadyExists, "Nothing was changed, because %s is now %s, and its policies have not followed yet. "+
+		"Run `doorward ldap check`, and attach this policy again.", g.DN, entry.DN)
+}
+
+// checkUnmapped fails if an entry has a mapping under its former DN.
+func checkUnmapped(v *state.View, account iam.AccountID, entry ldap.Entry) error {
+	for g := range DirectoryGroups(v, account) {
+		if g.UUID != "" && g.UUID == entry.UUID {
+			return rejectStaleMapping(g, entry)
+		}
+	}
+	return nil
+}
+
 // attachToMapping adds a policy to a stored mapping. If another user has the DN, that user gets a new mapping with only this policy.
 func attachToMapping(c *call.Call, g *iam.Group, policy iam.ARN) error {
 	directory := c.Node.Directory(g.Account)
@@ -77,7 +94,10 @@ func attachToMapping(c *call.Call, g *iam.Group, policy iam.ARN) error {
 	defer cancel()
 	entry, _ := directory.Locate(ctx, g.DN, g.UUID) // without an answer, the mapping stays bound as it is
 	if entry.DN != "" && ldap.Folded(entry.DN) != ldap.Folded(g.DN) {
-		if successor, _ := directory.Locate(ctx, g.DN, ""); CheckBinding(c.View, g, successor) != nil {
+		switch successor, _ := directory.Locate(ctx, g.DN, ""); {
+		case successor.DN != "" && !successor.IsUser:
+			return rejectStaleMapping(g, entry)
+		case CheckBinding(c.View, g, successor) != nil:
 			return iam.Errorf(iam.EntityAlreadyExists, "Nothing was changed, because the policies of %s belong to an earlier entry, which is now %s. "+
 				"Detach them with `doorward ldap detach`, and attach this policy again.", g.DN, entry.DN)
 		}

@@ -40,6 +40,48 @@ func Detach(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
 	return nil, err
 }
 
+// UpdatingMembers wraps the handler of another call that can attach or detach the policies of LDAP entries.
+func UpdatingMembers[Out any](do func(*call.Call) (Out, error)) func(*call.Call) (Out, error) {
+	return func(c *call.Call) (Out, error) {
+		before := c.View
+		out, err := do(c)
+		if c.Index != 0 && c.Node.Directory(c.Caller.Account) != nil {
+			updateMembers(c, listRestrictions(before, c.View, c.Caller.Account)...)
+		}
+		return out, err
+	}
+}
+
+// UpdatingMembersWithBody is [UpdatingMembers] for a handler with a body.
+func UpdatingMembersWithBody[In, Out any](do func(*call.Call, In) (Out, error)) func(*call.Call, In) (Out, error) {
+	return func(c *call.Call, in In) (Out, error) {
+		return UpdatingMembers(func(c *call.Call) (Out, error) { return do(c, in) })(c)
+	}
+}
+
+// listRestrictions returns the policies that entries have lost, and those with a Deny that they have gained.
+func listRestrictions(before, after *state.View, account iam.AccountID) (changes []memberChange) {
+	isAttached := func(v *state.View, g *iam.Group, policy iam.ARN) bool {
+		same, exists := v.Group(account, g.Name)
+		return exists && slices.Contains(same.Attached, policy)
+	}
+	for g := range entity.DirectoryGroups(before, account) {
+		for _, policy := range g.Attached {
+			if !isAttached(after, g, policy) {
+				changes = append(changes, memberChange{entry: g, policy: policy, beforeDetach: before})
+			}
+		}
+	}
+	for g := range entity.DirectoryGroups(after, account) {
+		for _, policy := range g.Attached {
+			if !isAttached(before, g, policy) && settle.MayAllowMore(after, nil, []iam.ARN{policy}) {
+				changes = append(changes, memberChange{entry: g, policy: policy})
+			}
+		}
+	}
+	return changes
+}
+
 // memberChange is a policy that an entry has gained or lost.
 type memberChange struct {
 	entry        *iam.Group
@@ -60,22 +102,31 @@ func (m memberChange) mayAffectSession(s *iam.Session) bool {
 	return m.beforeDetach == nil || slices.Contains(s.PolicyARNs, m.policy)
 }
 
-// updateMembers applies a committed change of a mapping to the members of its entry. It continues if the caller leaves.
-func updateMembers(c *call.Call, change memberChange) {
+// updateMembers applies committed changes of mappings to the members of their entries. It continues if the caller leaves.
+func updateMembers(c *call.Call, changes ...memberChange) {
+	if len(changes) == 0 {
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context), call.LongCall)
 	defer cancel()
 	lookupCtx, cancelLookups := context.WithTimeout(ctx, memberLookupTime)
 	defer cancelLookups()
-	check := newCheck(lookupCtx, c.Node, change.entry.Account, c.Node.Now())
-	err := errNoSettings
-	if check.directory != nil {
-		err = check.checkMembers(change)
-		check.ctx = ctx // the members that were found are saved in any case
-		err = errors.Join(err, check.apply())
+	isComplete := true
+	for _, change := range changes {
+		check := newCheck(lookupCtx, c.Node, change.entry.Account, c.Node.Now())
+		err := errNoSettings
+		if check.directory != nil {
+			err = check.checkMembers(change)
+			check.ctx = ctx // the members that were found are saved in any case
+			err = errors.Join(err, check.apply())
+		}
+		if err != nil {
+			c.Node.Log.Warn("the check of LDAP users is incomplete", slog.String("dn", change.entry.DN), slog.Any("error", err))
+			isComplete = false
+		}
 	}
 	c.AwaitNewestChanges()
-	if err != nil {
-		c.Node.Log.Warn("the check of LDAP users is incomplete", slog.String("dn", change.entry.DN), slog.Any("error", err))
+	if !isComplete {
 		c.Warnings = append(c.Warnings, "The change is saved, but not all members of the entry could be updated. They may keep their access until the next directory check. "+
 			"Run it with `doorward ldap check`.")
 	}
@@ -102,10 +153,13 @@ func (c *directoryCheck) checkMembers(change memberChange) error {
 	var failure error
 	isOutside := func(u *iam.User) bool {
 		person, err := c.find(u.Name)
+		isShown := err == nil && entity.CompareEntry(u, person) != iam.Different
 		if err != nil && !errors.Is(err, ldap.ErrRefused) {
 			failure = cmp.Or(failure, err)
+		} else if !isShown && u.Status == iam.Active { // as after a rename: the user may be a member, and still has access
+			failure = cmp.Or(failure, errUnconfirmedMember)
 		}
-		return err != nil || entity.CompareEntry(u, person) == iam.Different || !entity.IsInEntry(c.view, change.entry, person)
+		return !isShown || !entity.IsInEntry(c.view, change.entry, person)
 	}
 	c.checkUsers(slices.DeleteFunc(users, isOutside))
 	for i := range c.changed {
