@@ -159,8 +159,14 @@ func (n *upkeep) fetchRecords(ctx context.Context) error {
 	})
 }
 
-// IsAuditIncomplete reports whether this node's audit log has lacked the newest records for a minute.
+// IsAuditIncomplete reports whether this node's audit log lacks records of the state that it has applied.
 func (n *store) IsAuditIncomplete() bool {
+	latest := n.replica.latest.Load() // which is stored after its records
+	return latest != nil && n.cfg.Audit != nil && n.cfg.Audit.Place().Sequence < latest.Audit().Head.Sequence
+}
+
+// isAuditOverdue reports whether the audit log has been incomplete for a minute.
+func (n *store) isAuditOverdue() bool {
 	since := n.auditBehind.Load()
 	return since != nil && time.Since(*since) >= time.Minute
 }

@@ -28,7 +28,7 @@ func (n *store) Faults() peer.Faults {
 		f.HistoryError = err.Error()
 	}
 	var found []health.Finding
-	if n.IsAuditIncomplete() {
+	if n.isAuditOverdue() {
 		found = health.AuditLogIncomplete.When("its audit log has lacked the newest records for more than a minute")
 	}
 	if n.cfg.FindDrift != nil {

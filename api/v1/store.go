@@ -63,7 +63,7 @@ type AuditLog struct {
 	// Sequence and Head identify the newest record.
 	Sequence uint64 `json:"sequence"`
 	Head     string `json:"head"`
-	// Incomplete is set if the node's audit log has lacked the cluster's newest records for a minute.
+	// Incomplete is set if the node's audit log lacks the cluster's newest records.
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Begins is the time of the node's oldest record. It is set if the query has a period.
 	Begins string `json:"begins,omitempty"`

@@ -22,15 +22,15 @@ func TestAnAuditLogThatStaysIncompleteIsReported(t *testing.T) {
 		w.net.LimitPackets(slow.host, 16_000)
 		slow.Restart()
 		time.Sleep(50 * time.Second)
-		if isCopied(slow) || isReported() {
-			t.Fatalf("in the first minute, the log is copied: %t, or reported: %t", isCopied(slow), isReported())
+		if isCopied(slow) || isReported() || !slow.IsAuditIncomplete() {
+			t.Fatalf("in the first minute, the log is copied: %t, reported: %t, incomplete for readers: %t", isCopied(slow), isReported(), slow.IsAuditIncomplete())
 		}
-		w.Await("the node notices it", time.Minute, slow.IsAuditIncomplete)
-		if !isReported() || slow.Trouble() != "" || voters(leader.Status().Log) != 3 {
-			t.Errorf("the leader reports it: %t; the node's trouble is %q; %d nodes vote", isReported(), slow.Trouble(), voters(leader.Status().Log))
+		w.Await("the node reports it", time.Minute, isReported)
+		if slow.Trouble() != "" || voters(leader.Status().Log) != 3 {
+			t.Errorf("the node's trouble is %q; %d nodes vote", slow.Trouble(), voters(leader.Status().Log))
 		}
 		w.Heal() // the blocked connections stay blocked
 		w.Await("the copy is complete", 30*time.Second, func() bool { return isCopied(slow) })
-		w.Await("the report ends", 5*time.Second, func() bool { return !isReported() })
+		w.Await("the report ends", 5*time.Second, func() bool { return !isReported() && !slow.IsAuditIncomplete() })
 	})
 }
