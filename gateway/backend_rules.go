@@ -8,6 +8,7 @@ import (
 	"time"
 
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/gateway/move"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar"
 )
@@ -33,6 +34,7 @@ func (g *Gateway) surveyRules(ctx context.Context, task *v1.RuleSurvey) {
 			b.Found = found
 			if err != nil {
 				b.Error = err.Error()
+				_, b.IsUnavailable = errors.AsType[move.Unavailable](err)
 			}
 		})
 	}
@@ -54,7 +56,7 @@ func (g *Gateway) listRules(ctx context.Context, name string, deleteFor iam.Acco
 	}
 	bucket, err := server.openBucket(ctx, name)
 	if err != nil {
-		return nil, err
+		return nil, move.Unavailable{Cause: err}
 	}
 	return bucket.ListRules(ctx, deleteFor != "")
 }

@@ -40,15 +40,15 @@ func deleteBucket(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, erro
 	return iam.DeleteBucket{Name: b.Name}, answer, nil
 }
 
-// checkAbandonedRules fails if a tenant's bucket would stay at the S3 server with its rules, and warns if that is unknown.
+// checkAbandonedRules fails if a tenant's bucket may stay at the S3 server with its rules, and warns if no gateway can check that.
 func checkAbandonedRules(c *call.Call, b Bucket) error {
 	first := c.View.Store().Account
 	if isWitnessed(c) || b.Account == first {
 		return nil
 	}
 	results := surveyRules(c, []string{b.Name})
-	if results[0].Found != nil {
-		return iam.Errorf(s3.InvalidArgument, "The S3 server still has the bucket %s, whose rules would apply to the objects of its next owner. "+
+	if results[0].mayHaveRules() {
+		return iam.Errorf(s3.InvalidArgument, "The S3 server is unavailable, or still has the bucket %s, whose rules would apply to the objects of its next owner. "+
 			"First run `doorward bucket assign %[1]s %s`.", b.Name, first)
 	}
 	warnOfUnread(c, results, first)

@@ -23,24 +23,31 @@ const (
 	maxNamedBuckets = 3
 )
 
-// CheckHandover precedes the transfer of a tenant's buckets. It fails if one has rules, unless the caller has decided about them.
+// CheckHandover precedes the transfer of a tenant's buckets. It fails if one has rules, unless the caller has decided about them,
+// and if their S3 server is unavailable, unless they are to stay.
 func CheckHandover(c *call.Call, buckets []string) error {
 	switch keeps, deletes := v1.KeepRules.In(c.Form), v1.DeleteRules.In(c.Form); {
 	case keeps && deletes:
 		return iam.Errorf(iam.ValidationError, "Specify either keep_rules or delete_rules.")
-	case keeps, deletes:
+	case keeps:
 		return nil
 	}
-	if found := describeRules(surveyRules(c, buckets)); found != "" {
+	results := surveyRules(c, buckets)
+	if down := listUnavailable(results); down != "" {
+		return iam.Errorf(iam.InvalidInput, "Nothing was changed, because the rules of the present owner cannot be read: %s. "+
+			"Try again when the S3 server is available, or add --keep-rules (in the API, keep_rules=true).", down)
+	}
+	if found := describeRules(results); found != "" && !v1.DeleteRules.In(c.Form) {
 		return iam.Errorf(iam.InvalidInput, "These rules of the present owner would apply to the new owner's objects: %s. "+
 			"Add --delete-rules or --keep-rules (in the API, delete_rules=true or keep_rules=true).", found)
 	}
 	return nil
 }
 
-// HasRules reports whether a gateway finds rules in a bucket. It is the check of a call that cannot decide about them.
-func HasRules(c *call.Call, bucket string) bool {
-	return surveyRules(c, []string{bucket})[0].Found != nil
+// MayHaveRules reports whether a gateway finds rules in a bucket, or finds its S3 server unavailable. It is the check of a call that
+// cannot decide about them.
+func MayHaveRules(c *call.Call, bucket string) bool {
+	return surveyRules(c, []string{bucket})[0].mayHaveRules()
 }
 
 // FinishHandover follows the transfer of buckets to an owner. It reads their rules when the former owner can no longer change them,
@@ -101,7 +108,7 @@ func deleteRules(c *call.Call, results []surveyResult, owner iam.AccountID) erro
 			byGateway[r.gateway] = append(byGateway[r.gateway], r.Bucket)
 		}
 	}
-	var failed []surveyResult
+	failed := slices.DeleteFunc(slices.Clone(results), func(r surveyResult) bool { return !r.IsUnavailable || r.Found != nil })
 	for gateway, buckets := range byGateway {
 		for _, r := range runSurvey(c, gateway, buckets, owner) {
 			if r.Found != nil || r.Error != "" {
@@ -109,7 +116,7 @@ func deleteRules(c *call.Call, results []surveyResult, owner iam.AccountID) erro
 			}
 		}
 	}
-	if failed == nil {
+	if len(failed) == 0 {
 		return nil
 	}
 	return iam.Errorf(v1.MoveFailed, "The new owner is in effect, but rules may remain in %s. %s", listResults(failed, func(r surveyResult) string {
@@ -123,11 +130,13 @@ type surveyResult struct {
 	gateway string // its ID; empty if none has responded
 }
 
+func (r surveyResult) mayHaveRules() bool { return r.Found != nil || r.IsUnavailable }
+
 func (r surveyResult) isBetterThan(other surveyResult) bool {
 	if len(r.Found) != len(other.Found) {
 		return len(r.Found) > len(other.Found)
 	}
-	return other.gateway == "" || r.Error == "" && other.Error != ""
+	return other.gateway == "" || other.Error != "" && (r.Error == "" || r.IsUnavailable)
 }
 
 func surveyRules(c *call.Call, buckets []string) []surveyResult { return runSurvey(c, "", buckets, "") }
@@ -157,6 +166,12 @@ func runSurvey(c *call.Call, gateway string, buckets []string, deleteFor iam.Acc
 		}
 	}
 	return best
+}
+
+// listUnavailable returns "" if the S3 servers of all buckets have responded.
+func listUnavailable(results []surveyResult) string {
+	down := slices.DeleteFunc(slices.Clone(results), func(r surveyResult) bool { return !r.IsUnavailable })
+	return listResults(down, func(r surveyResult) string { return r.Bucket + " (" + r.Error + ")" })
 }
 
 // describeRules returns "" if no bucket has rules.

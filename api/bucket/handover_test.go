@@ -43,6 +43,8 @@ func (s *site) AskGateways(_ context.Context, id, text string, _ time.Duration) 
 			task = v1.GatewayTask{Error: "upgrade it"}
 		case gateway == "failing":
 			b.Error = "the disk hangs"
+		case gateway == "down", gateway == "dying" && len(s.steps) > 1:
+			b.Error, b.IsUnavailable = "connection refused", true
 		case s.hasRule:
 			b.Found = []string{"a rule"}
 		}
@@ -62,9 +64,14 @@ func TestRulesAreReadAgainOnceTheNewOwnerIsConfirmed(t *testing.T) {
 		"a rule fails the call":             {"failing good old", "", true, "ask:", "photos has a rule. Add --delete-rules", true},
 		"a late rule is a warning":          {"good failing", "", false, "ask: fence ask:", "<nil> [These rules of the former owner stay", true},
 		"a kept rule is a warning":          {"good", "keep_rules", true, "fence ask:", "<nil> [These rules of the former owner stay", true},
-		"one gateway deletes":               {"old failing good", "delete_rules", false, "fence ask: ask:good", "<nil> []", false},
-		"a rule that remains is an error":   {"stubborn", "delete_rules", true, "fence ask: ask:stubborn", "The new owner is in effect", true},
-		"an unreadable rule is a warning":   {"old failing", "delete_rules", true, "fence ask:", "photos (the disk hangs)", true},
+		"one gateway deletes":               {"old failing good", "delete_rules", false, "ask: fence ask: ask:good", "<nil> []", false},
+		"a rule that remains is an error":   {"stubborn", "delete_rules", true, "ask: fence ask: ask:stubborn", "The new owner is in effect", true},
+		"an unreadable rule is a warning":   {"old failing", "delete_rules", true, "ask: fence ask:", "photos (the disk hangs)", true},
+		"a server that is down fails it":    {"failing down failing", "", true, "ask:", "cannot be read: photos (connection refused)", true},
+		"also if rules are to be deleted":   {"down", "delete_rules", true, "ask:", "Nothing was changed", true},
+		"but not if they are to stay":       {"down", "keep_rules", true, "fence ask:", "<nil> [No gateway could read", true},
+		"nor if another gateway reads them": {"down good down", "delete_rules", false, "ask: fence ask: ask:good", "<nil> []", false},
+		"a late outage is an error":         {"dying", "delete_rules", true, "ask: fence ask:", "The new owner is in effect", true},
 		"a site without gateways is warned": {"", "", true, "ask: fence ask:", "<nil> [No gateway could read", true},
 	} {
 		s, c := &site{gateways: strings.Fields(row.gateways), hasRule: row.hasRule}, new(call.Call)

@@ -44,14 +44,22 @@ func (b *Bucket) ListRules(ctx context.Context, deletes bool) (found []string, f
 			found = append(found, fmt.Sprintf("%s (%s): %.300s", s.title, v.summary, strings.Join(normalizeDocument(v.document), " ")))
 		}
 		if err != nil {
-			return found, b.ignoreMissingBucket(ctx, err)
+			return found, b.classifyFailure(ctx, err)
 		}
 	}
 	return found, failed
 }
 
-func (b *Bucket) ignoreMissingBucket(ctx context.Context, failure error) error {
-	if exists, err := b.Exists(ctx); err == nil && !exists {
+// Unavailable is the failure of a server that does not even list the bucket.
+type Unavailable struct{ Cause error }
+
+func (u Unavailable) Error() string { return u.Cause.Error() }
+
+func (b *Bucket) classifyFailure(ctx context.Context, failure error) error {
+	switch exists, err := b.Exists(ctx); {
+	case err != nil:
+		return Unavailable{failure}
+	case !exists:
 		return nil
 	}
 	return failure
