@@ -444,7 +444,7 @@ func (m *handwork) role(was, is *iam.Role) {
 			return with([]string{"CreateRole", "RoleName", is.Name, "Path", is.Path, "AssumeRolePolicyDocument", trust}, "PermissionsBoundary", string(is.Boundary))
 		}
 		// The real trust policy can name a principal that does not exist yet. The other one also trusts the caller.
-		ways := [][]string{create(asWritten(is.Trust, is.Named)), create(trustIn("*"))}
+		ways := [][]string{create(trustIn("*")), create(asWritten(is.Trust, is.Named))}
 		m.add(ways...).creates = true
 		bare := *is
 		bare.Tags, bare.Attached, bare.AttachedUntil, bare.Inline = nil, nil, nil, nil
