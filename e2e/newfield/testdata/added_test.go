@@ -311,7 +311,7 @@ func TestACallNeedsARuleAndSidecarsThatEnforceIt(t *testing.T) {
 		{"a field without a rule", iam.PutBucket{Bucket: *bucket("x").Bucket}, current, "no permission is known"},
 	} {
 		s := &store{sidecar: row.sidecar}
-		node, err := call.NewNode(call.Config{Store: s, Sidecars: s, Secrets: struct{ nodeapi.Secrets }{}, Tokens: struct{ nodeapi.Tokens }{}, Now: time.Now}, nil)
+		node, err := call.NewNode(call.Config{Store: s, Sidecars: s, Secrets: struct{ nodeapi.Secrets }{}, Tokens: struct{ nodeapi.Tokens }{}, Now: time.Now}, nil, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
