@@ -157,10 +157,10 @@ func (a *Answer) Append(b []byte, brief bool) ([]byte, error) {
 			w.text(o.Key)
 			w.text(o.CopySource)
 			isLogged := o.ReadLog.IsOn || o.SourceReadLog.IsOn
-			hasFlags := o.HasBackends || o.IsPublic || o.IsReadable || o.StorageQuota != 0 || isLogged
+			hasFlags := o.HasBackends || o.Backend != "" || o.Frozen || o.IsPublic || o.IsReadable || o.StorageQuota != 0 || isLogged
 			cutoffs := o.Provenance != "" || o.Cutoff != 0 || o.SourceCutoff != 0 || hasFlags
 			later := o.KeyExpires != 0 || o.Parent != "" || cutoffs
-			if o.Account != "" || o.Witness != "" || later {
+			if o.Account != "" || o.SourceAccount != "" || o.Witness != "" || later {
 				w.text(o.Account)
 				w.text(o.SourceAccount)
 			}
