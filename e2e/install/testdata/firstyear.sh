@@ -51,7 +51,7 @@ audit.keep_days: 400
 audit.keep_mib: 2000
 audit.forward.url: http://lb:8000/audit?key=hunter2
 audit.forward.token_file: /etc/doorward/collector.token
-history.keep_days: 400
+history.keep_days: 800
 history.keep_mib: 500
 END
 cat >gateway.settings <<'END'
