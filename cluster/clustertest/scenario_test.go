@@ -672,6 +672,7 @@ func harm(w *World, random *rand.Rand) (undo func()) {
 	revive := func() {
 		if !victim.running() {
 			victim.FailDisk(nil) // or it would not start
+			victim.disk.release()
 			victim.Restart()
 		}
 	}
