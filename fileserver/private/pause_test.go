@@ -10,6 +10,7 @@ import (
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/internal/fileprotocol"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestExpiryPausesAfterACrashOrALongStop(t *testing.T) {
@@ -65,6 +66,7 @@ func maintain(t *testing.T, dirs layout, d time.Duration, check func(*Backend)) 
 }
 
 func TestMaintainAppliesRulesAfterADayOfRunningTime(t *testing.T) {
+	tier.CI(t)
 	dirs, due := leaveRule(t)
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(due))
@@ -101,6 +103,7 @@ func TestTheOperatorEndsOnlyTheRunningPause(t *testing.T) {
 }
 
 func TestFrequentRestartsAreAFindingAfterTwoDays(t *testing.T) {
+	tier.CI(t)
 	dirs, due := leaveRule(t)
 	must(t, os.WriteFile(dirs.pauseFile(), []byte("0"), 0o600))
 	synctest.Test(t, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -124,6 +125,7 @@ func TestTheStartRemovesTheMetadataOfDeletedObjects(t *testing.T) {
 }
 
 func TestTheWalkRunsDailyAndWhenTheDiskIsCrowded(t *testing.T) {
+	tier.CI(t)
 	dirs := newLayout(t, withXattrs)
 	synctest.Test(t, func(t *testing.T) {
 		files := openIn(t, dirs, durable.Off, t.Output())
