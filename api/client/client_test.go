@@ -281,3 +281,25 @@ func TestOfTwoWhoChangeTheSameNoneUndoesTheOther(t *testing.T) {
 		t.Errorf("the limits are %+v, want %+v", limits, want)
 	}
 }
+
+func TestAChangeMayHaveBeenMadeIfAProxyReportsAFailure(t *testing.T) {
+	for _, row := range []struct {
+		status        int
+		body          string
+		isUnconfirmed bool
+	}{
+		{502, "bad gateway", true},
+		{503, "upstream reset", true},
+		{504, "<html>timeout</html>", true},
+		{403, "forbidden", false},
+		{503, `{"error":{"code":"ServiceUnavailable","message":"no leader"}}`, false},
+	} {
+		c, _ := answering(t, row.status, row.body)
+		for _, isChange := range []bool{false, true} {
+			_, _, err := c.send(t.Context(), message{service: iamService.name, method: http.MethodPost, path: "/", changes: isChange})
+			if err == nil || strings.Contains(err.Error(), "may have been made") != (isChange && row.isUnconfirmed) {
+				t.Errorf("status %d for a change (%v): got %v", row.status, isChange, err)
+			}
+		}
+	}
+}
