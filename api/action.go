@@ -193,8 +193,8 @@ var groupActions = []action{
 	reads("GetGroupPolicy", entity.TheGroup, entity.GetInline(ofGroup), form.GroupName.Required(), form.PolicyName.Required()),
 	writes("DeleteGroupPolicy", entity.TheGroup, entity.DeleteInline(ofGroup), form.GroupName.Required(), form.PolicyName.Required()),
 	reads("ListGroupPolicies", entity.TheGroup, entity.ListInline(ofGroup), form.GroupName.Required(), form.Marker, form.MaxItems),
-	writes("AttachGroupPolicy", entity.TheGroup, ldapsync.UpdatingMembers(entity.Attach(ofGroup)), form.GroupName.Required(), form.PolicyARN, entity.Expires),
-	writes("DetachGroupPolicy", entity.TheGroup, ldapsync.UpdatingMembers(entity.Detach(ofGroup)), form.GroupName.Required(), form.PolicyARN),
+	writes("AttachGroupPolicy", entity.TheGroup, ldapsync.UpdatingGroup(entity.Attach(ofGroup)), form.GroupName.Required(), form.PolicyARN, entity.Expires),
+	writes("DetachGroupPolicy", entity.TheGroup, ldapsync.UpdatingGroup(entity.Detach(ofGroup)), form.GroupName.Required(), form.PolicyARN),
 	reads("ListAttachedGroupPolicies", entity.TheGroup, entity.ListAttached(ofGroup), form.GroupName.Required(), form.PathPrefix, form.Marker, form.MaxItems),
 }
 

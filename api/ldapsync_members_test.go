@@ -10,6 +10,7 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/ldap"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -177,5 +178,23 @@ func TestEveryWayToChangeAMappingUpdatesTheMembers(t *testing.T) {
 			restrict(s)
 			s.wantAccess(false, true)
 		})
+	}
+}
+
+func TestANodeWithoutTheDirectoryWarnsThatMembersKeepTheirAccess(t *testing.T) {
+	t.Parallel()
+	for name, restrict := range map[string]func(w *world, attached string) answer{
+		"an undo": func(w *world, attached string) answer { return w.undo(w.root, attached) },
+		"DetachGroupPolicy": func(w *world, _ string) answer {
+			return w.call(w.root, "DetachGroupPolicy", "GroupName", "cn=team", "PolicyArn", auditorARN)
+		},
+	} {
+		directories := inFirst(people{})()
+		w := newWorldAs(t, call.Config{Directories: func() map[iam.AccountID]nodeapi.Directory { return directories }})
+		w.want(w.changeEntry("attach", "cn=team", auditorARN), 200, "")
+		clear(directories)
+		if a := restrict(w, w.newest()); a.status != 200 || !strings.Contains(a.header.Get("X-Doorward-Warnings"), "doorward ldap check") {
+			t.Errorf("%s gets %d %v", name, a.status, a.header)
+		}
 	}
 }

@@ -60,7 +60,9 @@ func TestAPolicyReachesOnlyTheGroupThatHasTheDNNow(t *testing.T) {
 		d.set(map[string]string{"cn=team": "ann"})
 		w.want(w.changeEntry("attach", "cn=team", auditorARN), 200, "")
 		d.set(map[string]string{"cn=alumni": "ann", "cn=team": "ben"})
-		w.wantText(w.changeEntry("attach", typed, administratorARN), "doorward ldap check")
+		if a := w.changeEntry("attach", typed, administratorARN); !strings.Contains(a.body, "doorward ldap check") || strings.Contains(a.body, "cn=") {
+			t.Errorf("attaching to %s returns %s", typed, a.body)
+		}
 		w.checkLDAP()
 		w.want(w.changeEntry("attach", typed, administratorARN), 200, "")
 		w.want(w.changeEntry("attach", "cn=team", auditorARN), 200, "")

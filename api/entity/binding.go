@@ -68,17 +68,18 @@ func CheckBinding(v *state.View, g *iam.Group, entry ldap.Entry) error {
 }
 
 // rejectStaleMapping is the error for a mapping whose entry was renamed or moved after the last directory check. A policy could
-// otherwise reach the successor of that entry, or the entry instead of its successor.
-func rejectStaleMapping(g *iam.Group, entry ldap.Entry) error {
-	return iam.Errorf(iam.EntityAlreadyExists, "Nothing was changed, because %s is now %s, and its policies have not followed yet. "+
-		"Run `doorward ldap check`, and attach this policy again.", g.DN, entry.DN)
+// otherwise reach the successor of that entry, or the entry instead of its successor. It names no DN, because the caller may
+// have permissions on only one of the two.
+func rejectStaleMapping() error {
+	return iam.Errorf(iam.EntityAlreadyExists, "Nothing was changed, because an entry has gained or lost this DN, and its policies have not followed yet. "+
+		"Run `doorward ldap check`, and attach this policy again.")
 }
 
 // checkUnmapped fails if an entry has a mapping under its former DN.
 func checkUnmapped(v *state.View, account iam.AccountID, entry ldap.Entry) error {
 	for g := range DirectoryGroups(v, account) {
 		if g.UUID != "" && g.UUID == entry.UUID {
-			return rejectStaleMapping(g, entry)
+			return rejectStaleMapping()
 		}
 	}
 	return nil
@@ -96,7 +97,7 @@ func attachToMapping(c *call.Call, g *iam.Group, policy iam.ARN) error {
 	if entry.DN != "" && ldap.Folded(entry.DN) != ldap.Folded(g.DN) {
 		switch successor, _ := directory.Locate(ctx, g.DN, ""); {
 		case successor.DN != "" && !successor.IsUser:
-			return rejectStaleMapping(g, entry)
+			return rejectStaleMapping()
 		case CheckBinding(c.View, g, successor) != nil:
 			return iam.Errorf(iam.EntityAlreadyExists, "Nothing was changed, because the policies of %s belong to an earlier entry, which is now %s. "+
 				"Detach them with `doorward ldap detach`, and attach this policy again.", g.DN, entry.DN)

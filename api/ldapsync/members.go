@@ -40,22 +40,27 @@ func Detach(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
 	return nil, err
 }
 
-// UpdatingMembers wraps the handler of another call that can attach or detach the policies of LDAP entries.
-func UpdatingMembers[Out any](do func(*call.Call) (Out, error)) func(*call.Call) (Out, error) {
-	return func(c *call.Call) (Out, error) {
+// UpdatingGroup wraps the handler of an IAM action that attaches or detaches a policy of a group, which can represent an LDAP entry.
+func UpdatingGroup(do func(*call.Call) (any, error)) func(*call.Call) (any, error) {
+	return func(c *call.Call) (any, error) {
 		before := c.View
 		out, err := do(c)
-		if c.Index != 0 && c.Node.Directory(c.Caller.Account) != nil {
+		if g, exists := before.Group(c.Caller.Account, c.Form["GroupName"]); c.Index != 0 && exists && g.DN != "" {
 			updateMembers(c, listRestrictions(before, c.View, c.Caller.Account)...)
 		}
 		return out, err
 	}
 }
 
-// UpdatingMembersWithBody is [UpdatingMembers] for a handler with a body.
-func UpdatingMembersWithBody[In, Out any](do func(*call.Call, In) (Out, error)) func(*call.Call, In) (Out, error) {
+// UpdatingEntries wraps a handler that can attach or detach the policies of any LDAP entry.
+func UpdatingEntries[In, Out any](do func(*call.Call, In) (Out, error)) func(*call.Call, In) (Out, error) {
 	return func(c *call.Call, in In) (Out, error) {
-		return UpdatingMembers(func(c *call.Call) (Out, error) { return do(c, in) })(c)
+		before := c.View
+		out, err := do(c, in)
+		if c.Index != 0 {
+			updateMembers(c, listRestrictions(before, c.View, c.Caller.Account)...)
+		}
+		return out, err
 	}
 }
 
