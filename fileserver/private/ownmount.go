@@ -1,9 +1,11 @@
 package private
 
 // Without its mount, a bucket on a disk of its own would look empty, and would seem to have no versioning, lock or rules. So
-// [layout.mounted] has an empty file for each bucket that was last seen as a mount point.
+// [layout.mounted] has an empty file for each bucket that was last seen as a mount point. The mounted disk has one too, [mountProof],
+// which distinguishes the copy of an empty bucket from the folder below the mount.
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -17,6 +19,8 @@ import (
 var errUnmounted = fault.New("ServiceUnavailable", http.StatusServiceUnavailable,
 	"The disk of this bucket is not mounted. Ask the administrator to check the disks of the S3 server.")
 
+const mountProof = workDir + "/own-mount"
+
 func (l layout) mountMarker(bucket string) string { return filepath.Join(l.mounted(), bucket) }
 
 func (b *Backend) loadMounts() error {
@@ -27,7 +31,7 @@ func (b *Backend) loadMounts() error {
 	return ignoreMissing(err)
 }
 
-// recordMounts runs at the start and before each sweep.
+// recordMounts runs at the start, before each sweep, and at the stop.
 func (b *Backend) recordMounts() {
 	names, _ := b.dirs.listBucketNames() // the sweep reports errors
 	for _, name := range names {
@@ -42,21 +46,29 @@ func (b *Backend) recordMount(bucket location) {
 	switch isMounted := isMountPoint(bucket.path()); {
 	case isMounted == wasMounted:
 	case isMounted:
-		if err := b.writeMountMarker(name); err != nil {
+		if err := errors.Join(b.writeMountMarker(name), b.writeEmptyFile(bucket.with(mountProof).path())); err != nil {
 			b.log.Warn("cannot update the file by which the next start detects a missing disk", "file", b.dirs.mountMarker(name), "reason", err)
 		}
 	case hasContent(bucket): // it was moved or restored to the main disk
 		b.forgetMount(name)
+		_ = os.Remove(bucket.with(mountProof).path()) // it would hide the absence of a later mount
 	}
 }
 
-func hasContent(bucket location) bool { return fault.Code(checkEmpty(bucket)) != "" }
+func hasContent(bucket location) bool {
+	hasProof, _ := isTaken(bucket.with(mountProof).path())
+	return hasProof || fault.Code(checkEmpty(bucket)) != ""
+}
 
-func (b *Backend) writeMountMarker(bucket string) error {
-	if err := b.disk.MakeFolders(b.dirs.mounted()); err != nil {
+func (b *Backend) writeEmptyFile(path string) error {
+	if err := b.disk.MakeFolders(filepath.Dir(path)); err != nil {
 		return err
 	}
-	if err := b.disk.WriteFile(b.dirs.mountMarker(bucket), nil); err != nil {
+	return b.disk.WriteFile(path, nil)
+}
+
+func (b *Backend) writeMountMarker(bucket string) error {
+	if err := b.writeEmptyFile(b.dirs.mountMarker(bucket)); err != nil {
 		return err
 	}
 	b.mounted.Store(bucket, true)
@@ -85,11 +97,18 @@ func (b *Backend) lacksMount(name string) bool {
 	return true
 }
 
+func (b *Backend) diagnoseMount(name string) error {
+	if !b.lacksMount(name) {
+		return nil
+	}
+	return fmt.Errorf("the disk of the bucket %s is not mounted at %s. If the bucket no longer has a disk of its own, delete %s",
+		name, b.dirs.bucket(name).path(), b.dirs.mountMarker(name))
+}
+
 func (b *Backend) describeUnmounted() (causes []string) {
-	for key := range b.mounted.Range {
-		if name := key.(string); b.lacksMount(name) {
-			causes = append(causes, fmt.Sprintf("the disk of the bucket %s is not mounted at %s. If the bucket no longer has a disk of its own, delete %s",
-				name, b.dirs.bucket(name).path(), b.dirs.mountMarker(name)))
+	for name := range b.mounted.Range {
+		if err := b.diagnoseMount(name.(string)); err != nil {
+			causes = append(causes, err.Error())
 		}
 	}
 	slices.Sort(causes)

@@ -68,7 +68,7 @@ func (b *Backend) checkPrunable() error {
 	}
 	err = b.dirs.checkSoleDirectory()
 	for _, name := range names {
-		err = errors.Join(err, b.checkBucket(name), b.diagnoseHistory(name))
+		err = errors.Join(err, b.checkBucket(name), b.diagnoseMount(name), b.diagnoseHistory(name))
 	}
 	for name, cause := range b.dirs.findMissingBuckets {
 		err = errors.Join(err, fmt.Errorf("bucket %s: %w", name, cause))
