@@ -93,3 +93,14 @@ func TestPoliciesFollowGroupsThatExchangeTheirNames(t *testing.T) {
 	w.wantAdministrators("ann")
 	w.wantText(w.call(w.root, "GetGroup", "GroupName", "cn=b"), "<GroupName>cn=b<")
 }
+
+func TestTheIAMAPIAttachesNothingToAGroupWhoseDNHasANewHolder(t *testing.T) {
+	t.Parallel()
+	d := new(renamedGroups)
+	w := newWorldAs(t, call.Config{Directories: inFirst(d)})
+	d.set(map[string]string{"cn=team": "ann"})
+	w.want(w.changeEntry("attach", "cn=team", auditorARN), 200, "")
+	d.set(map[string]string{"cn=alumni": "ann", "cn=team": "ben"})
+	w.wantText(w.call(w.root, "AttachGroupPolicy", "GroupName", "cn=team", "PolicyArn", administratorARN), "doorward ldap check")
+	w.wantAdministrators()
+}

@@ -1,6 +1,7 @@
 package entity
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -85,25 +86,42 @@ func checkUnmapped(v *state.View, account iam.AccountID, entry ldap.Entry) error
 	return nil
 }
 
-// attachToMapping adds a policy to a stored mapping. If another user has the DN, that user gets a new mapping with only this policy.
-func attachToMapping(c *call.Call, g *iam.Group, policy iam.ARN) error {
-	directory := c.Node.Directory(g.Account)
-	if directory == nil {
-		return ErrNoDirectory
-	}
+// locateForAttach returns the entry of a mapping. It fails if that entry has left the DN to another one.
+func locateForAttach(c *call.Call, directory nodeapi.Directory, g *iam.Group) (ldap.Entry, error) {
 	ctx, cancel := context.WithTimeout(c.Context, c.Node.Timeout/2)
 	defer cancel()
 	entry, _ := directory.Locate(ctx, g.DN, g.UUID) // without an answer, the mapping stays bound as it is
 	if entry.DN != "" && ldap.Folded(entry.DN) != ldap.Folded(g.DN) {
 		switch successor, _ := directory.Locate(ctx, g.DN, ""); {
 		case successor.DN != "" && !successor.IsUser:
-			return rejectStaleMapping()
+			return entry, rejectStaleMapping()
 		case CheckBinding(c.View, g, successor) != nil:
-			return iam.Errorf(iam.EntityAlreadyExists, "Nothing was changed, because the policies of %s belong to an earlier entry, which is now %s. "+
+			return entry, iam.Errorf(iam.EntityAlreadyExists, "Nothing was changed, because the policies of %s belong to an earlier entry, which is now %s. "+
 				"Detach them with `doorward ldap detach`, and attach this policy again.", g.DN, entry.DN)
 		}
 	}
-	if err := checkReach(entry); err != nil {
+	return entry, nil
+}
+
+// checkMapped precedes the attachment of a policy through the IAM API, which names a mapping by its DN too.
+func checkMapped(c *call.Call, holder iam.Ref) error {
+	g, exists := c.View.Group(holder.Account, holder.Name)
+	directory := c.Node.Directory(holder.Account)
+	if holder.Kind != iam.KindGroup || !exists || g.DN == "" || directory == nil {
+		return nil
+	}
+	_, err := locateForAttach(c, directory, g)
+	return err
+}
+
+// attachToMapping adds a policy to a stored mapping. If another user has the DN, that user gets a new mapping with only this policy.
+func attachToMapping(c *call.Call, g *iam.Group, policy iam.ARN) error {
+	directory := c.Node.Directory(g.Account)
+	if directory == nil {
+		return ErrNoDirectory
+	}
+	entry, err := locateForAttach(c, directory, g)
+	if err := cmp.Or(err, checkReach(entry)); err != nil {
 		return err
 	}
 	switch conflict := CheckBinding(c.View, g, entry); {
