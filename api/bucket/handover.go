@@ -2,6 +2,7 @@ package bucket
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -24,7 +25,7 @@ const (
 )
 
 // CheckHandover precedes the transfer of a tenant's buckets. It fails if one has rules, unless the caller has decided about them,
-// and if their S3 server is unavailable, unless they are to stay.
+// and if their S3 server or all gateways are unavailable, unless they are to stay.
 func CheckHandover(c *call.Call, buckets []string) error {
 	switch keeps, deletes := v1.KeepRules.In(c.Form), v1.DeleteRules.In(c.Form); {
 	case keeps && deletes:
@@ -35,7 +36,7 @@ func CheckHandover(c *call.Call, buckets []string) error {
 	results := surveyRules(c, buckets)
 	if down := listUnavailable(results); down != "" {
 		return iam.Errorf(iam.InvalidInput, "Nothing was changed, because the rules of the present owner cannot be read: %s. "+
-			"Try again when the S3 server is available, or add --keep-rules (in the API, keep_rules=true).", down)
+			"Try again when the gateway and the S3 server are available, or add --keep-rules (in the API, keep_rules=true).", down)
 	}
 	if found := describeRules(results); found != "" && !v1.DeleteRules.In(c.Form) {
 		return iam.Errorf(iam.InvalidInput, "These rules of the present owner would apply to the new owner's objects: %s. "+
@@ -44,7 +45,7 @@ func CheckHandover(c *call.Call, buckets []string) error {
 	return nil
 }
 
-// MayHaveRules reports whether a gateway finds rules in a bucket, or finds its S3 server unavailable. It is the check of a call that
+// MayHaveRules reports whether a gateway finds rules in a bucket, or an outage hides them. It is the check of a call that
 // cannot decide about them.
 func MayHaveRules(c *call.Call, bucket string) bool {
 	return surveyRules(c, []string{bucket})[0].mayHaveRules()
@@ -165,7 +166,20 @@ func runSurvey(c *call.Call, gateway string, buckets []string, deleteFor iam.Acc
 			}
 		}
 	}
+	if best[0].gateway == "" && mayHaveGateways(c) {
+		for n := range best {
+			best[n].IsUnavailable = true
+		}
+	}
 	return best
+}
+
+// mayHaveGateways distinguishes gateways that are down from a site that has only sidecars.
+func mayHaveGateways(c *call.Call) bool {
+	ctx, cancel := context.WithTimeout(c.HTTP.Context(), call.FenceTime)
+	defer cancel()
+	all := c.Node.Sidecars.Sidecars(ctx)
+	return len(all.Silent) > 0 || slices.ContainsFunc(all.Sidecars, func(s nodeapi.Sidecar) bool { return len(s.Status.Gateways) > 0 && !s.IsRetired(c.View) })
 }
 
 // listUnavailable returns "" if the S3 servers of all buckets have responded.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,12 +30,29 @@ func (s *site) Fence(context.Context, iam.Index, time.Duration) nodeapi.Sidecars
 	return nodeapi.Sidecars{}
 }
 
+// Sidecars has a host without a gateway, and one for each gateway.
+func (s *site) Sidecars(context.Context) nodeapi.Sidecars {
+	all := nodeapi.Sidecars{Sidecars: make([]nodeapi.Sidecar, 1)}
+	for _, gateway := range s.gateways {
+		host := nodeapi.Sidecar{Status: iam.SidecarStatus{Gateways: make([]iam.GatewayStatus, 1)}}
+		switch gateway {
+		case "cut-off":
+			all.Silent = []string{"node"}
+			continue
+		case "retired":
+			host.Enrolment = "deleted"
+		}
+		all.Sidecars = append(all.Sidecars, host)
+	}
+	return all
+}
+
 func (s *site) AskGateways(_ context.Context, id, text string, _ time.Duration) []nodeapi.HostResults {
 	s.steps = append(s.steps, "ask:"+id)
 	var host nodeapi.HostResults
 	for _, gateway := range s.gateways {
 		var task v1.GatewayTask
-		if json.Unmarshal([]byte(text), &task) != nil || id != "" && id != gateway {
+		if json.Unmarshal([]byte(text), &task) != nil || id != "" && id != gateway || slices.Contains([]string{"stopped", "cut-off", "retired"}, gateway) {
 			continue
 		}
 		s.hasRule = s.hasRule && (task.Rules.DeleteFor == "" || gateway != "good")
@@ -72,6 +90,11 @@ func TestRulesAreReadAgainOnceTheNewOwnerIsConfirmed(t *testing.T) {
 		"but not if they are to stay":       {"down", "keep_rules", true, "fence ask:", "<nil> [No gateway could read", true},
 		"nor if another gateway reads them": {"down good down", "delete_rules", false, "ask: fence ask: ask:good", "<nil> []", false},
 		"a late outage is an error":         {"dying", "delete_rules", true, "ask: fence ask:", "The new owner is in effect", true},
+		"a stopped gateway fails it":        {"stopped", "", true, "ask:", "cannot be read: photos (no gateway", true},
+		"so does an old one":                {"old", "", true, "ask:", "cannot be read: photos (no gateway", true},
+		"and one behind a silent node":      {"cut-off", "", true, "ask:", "cannot be read: photos (no gateway", true},
+		"but not beside one that responds":  {"stopped good", "delete_rules", false, "ask: fence ask: ask:good", "<nil> []", false},
+		"nor a retired one":                 {"retired", "", true, "ask: fence ask:", "<nil> [No gateway could read", true},
 		"a site without gateways is warned": {"", "", true, "ask: fence ask:", "<nil> [No gateway could read", true},
 	} {
 		s, c := &site{gateways: strings.Fields(row.gateways), hasRule: row.hasRule}, new(call.Call)

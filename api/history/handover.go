@@ -23,7 +23,7 @@ func (u *undoer) checkHandover(at recordKey, t *target) {
 		u.block("The policy of bucket %s allows access from outside account %s, which would include that account's objects. "+remedy, now.Name, owner)
 	case now.Account == u.View.Store().Account: // its rules stay
 	case bucket.MayHaveRules(u.Call, now.Name):
-		u.block("Bucket %s has rules of its present owner, which would apply to the objects of account %s, or its S3 server is unavailable. "+remedy, now.Name, owner)
+		u.block("Bucket %s has rules of its present owner, which would apply to the objects of account %s, or its gateway or S3 server is unavailable. "+remedy, now.Name, owner)
 	default:
 		u.handovers[owner] = append(u.handovers[owner], now.Name)
 	}
