@@ -50,7 +50,7 @@ func TestADenialIsEvaluatedWithItsRecordedValues(t *testing.T) {
 	}
 
 	list := func(bucket string, conditions iam.Conditions) v1.RefusedRequest {
-		follows.all.Requests = []nodeapi.Refusal{refusalTo(home+"user/ann", "arn:aws:s3:::"+bucket, func(r *iam.RefusedRequest) {
+		follows.all.Requests = []nodeapi.Refusal{refusalTo(home+"user/renamed", "arn:aws:s3:::"+bucket, func(r *iam.RefusedRequest) {
 			r.AccessKey, r.Action, r.Conditions = iam.AccessKeyID(ann.id), "s3:ListBucket", conditions
 		})}
 		return decodeAnswer[v1.Refused](t, w.json(w.root, "GET", "/v1/refused-requests", "")).Requests[0]

@@ -142,6 +142,24 @@ func TestNoDraftAllowsOnlySomeRequests(t *testing.T) {
 	w.want(w.json(w.tenant("tenant", allow("*", "*")), "POST", "/v1/refused-requests/drafts", w.record("s3:GetObject", "a")), 404, "NoSuchEntity")
 }
 
+func TestNoDraftIsOfferedForANamesake(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(*iam.RefusedRequest){
+		"the key has followed its user": func(*iam.RefusedRequest) {},
+		"the key is gone":               func(r *iam.RefusedRequest) { r.AccessKey, r.Time = "AKIAGONE", 1 },
+	} {
+		w := newDeniedWorld(t)
+		w.record("s3:GetObject", "a")
+		change(&w.sidecars.all.Requests[0].RefusedRequest)
+		w.must(w.root, "UpdateUser", "UserName", "ann", "NewUserName", "anne")
+		w.must(w.root, "CreateUser", "UserName", "ann")
+		if r := w.listDenied("").Requests[0]; r.Allow != nil {
+			t.Errorf("%s: the draft is %s", name, r.Allow)
+		}
+		w.wantText(w.draft(w.nameAll()), "another user")
+	}
+}
+
 func TestDeniedRequestsAreSearchedAndPagedAtTheStore(t *testing.T) {
 	t.Parallel()
 	w := newDeniedWorld(t)
