@@ -132,6 +132,23 @@ func TestALostResponseIsRecovered(t *testing.T) {
 	})
 }
 
+func TestARepeatedCreationGivesNoPolicyToANamesake(t *testing.T) {
+	s := start(t)
+	b := open(t, s.Endpoint)
+	b.signIn(s.AccessKeyID, s.SecretAccessKey)
+	b.see("Needs attention")
+	b.startAt("groups", `await press("Create a group"); await fill("Name", "team"); await check("readwrite")`)
+	b.dropResponse(2, false)
+	b.press("Create")
+	b.see("team was deleted again.")
+	s.doorward(t, "group", "create", "team")
+	b.press("Create")
+	b.see("already exists")
+	if out := s.doorward(t, "group", "show", "team"); strings.Contains(out, "readwrite") {
+		t.Errorf("the store has %s", out)
+	}
+}
+
 func TestNoKeyWithAnUnseenSecretStaysActive(t *testing.T) {
 	s := start(t)
 	s.doorward(t, "settings", "set", "manage_service_accounts=true")

@@ -26,19 +26,14 @@ function during(sent) {
  * @param {any} request identifies the change, with all its values
  * @param {() => Promise<any>} send
  * @param {(isNew: (created: string) => boolean) => Promise<any>} find
- * @param {() => Promise<any>} [finish] further changes that complete the result, and that can be repeated
  */
-export async function sendOnce(request, send, find, finish) {
+export async function sendOnce(request, send, find) {
   const id = idOf(request), sent = now().getTime();
   const recover = () => unsettled.has(id) && find(unsettled.get(id)).catch(() => undefined);
   const result = await recover() || await send().catch(async (error) => {
     if (!error.isUnknown) throw error;
     unsettled.set(id, during(sent));
     return await recover() || Promise.reject(error);
-  });
-  await finish?.().catch((error) => {
-    if (error.isUnknown && !unsettled.has(id)) unsettled.set(id, during(sent));
-    throw error;
   });
   unsettled.delete(id);
   return result;

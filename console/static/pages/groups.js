@@ -5,14 +5,14 @@ import { finder } from "../finder.js";
 import { dialog } from "../form.js";
 import { face } from "../icons.js";
 import { button, go, head, link, listed, many, menu, named, note, renew, section, since, tabs, title } from "../view.js";
-import { allOrNone, whole } from "../components/allornone.js";
+import { allOrNone } from "../components/allornone.js";
 import { buckets } from "../components/bucketaccess.js";
 import { changesTab } from "../components/changes.js";
+import { createWithPolicies } from "../components/creation.js";
 import { confirmDeletion } from "../components/deletion.js";
 import { ending, expiresOf, markAdded, showExpiry } from "../components/expiration.js";
 import { give } from "../components/give.js";
 import { groupHomeFolders } from "../components/homefolders.js";
-import { sendOnce } from "../components/outcome.js";
 import { asPolicies, attach, permissions, policiesField } from "../components/permissions.js";
 import { replayOf } from "../components/replay.js";
 import { revoking } from "../components/revocation.js";
@@ -49,14 +49,7 @@ const allMembersOf = ({ name, members = [] }) => (members.length < membersShown 
 const create = () => dialog({
   title: "Create a group", verb: "Create", done: "The group is created.", again: (made) => go("groups", made.Group.GroupName),
   fields: [{ name: "groupName", label: "Name", required: true }, policiesField],
-  run: ({ groupName: GroupName, policies }) => {
-    const find = async (isNew) => {
-      const found = await query("GetGroup", { GroupName, MaxItems: 1 });
-      return isNew(found.Group.CreateDate) && found;
-    };
-    const finish = () => whole(GroupName, () => attach("Group", GroupName, policies), remove);
-    return sendOnce(["group", GroupName, policies], () => query("CreateGroup", { GroupName }), find, finish);
-  },
+  run: ({ groupName: GroupName, policies }) => createWithPolicies("Group", { GroupName }, policies, remove),
 });
 
 const rename = (GroupName) => dialog({
