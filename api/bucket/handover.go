@@ -174,12 +174,24 @@ func runSurvey(c *call.Call, gateway string, buckets []string, deleteFor iam.Acc
 	return best
 }
 
-// mayHaveGateways distinguishes gateways that are down from a site that has only sidecars.
+// mayHaveGateways distinguishes gateways that are down from a site that has only sidecars. Only a connected host reports its gateways.
 func mayHaveGateways(c *call.Call) bool {
 	ctx, cancel := context.WithTimeout(c.HTTP.Context(), call.FenceTime)
 	defer cancel()
 	all := c.Node.Sidecars.Sidecars(ctx)
-	return len(all.Silent) > 0 || slices.ContainsFunc(all.Sidecars, func(s nodeapi.Sidecar) bool { return len(s.Status.Gateways) > 0 && !s.IsRetired(c.View) })
+	isConnected := map[string]bool{}
+	for _, s := range all.Sidecars {
+		if s.Connected && len(s.Status.Gateways) > 0 {
+			return true
+		}
+		isConnected[s.Enrolment] = isConnected[s.Enrolment] || s.Connected
+	}
+	for e := range c.View.Enrolments() {
+		if e.Kind == iam.MemberSidecar && e.Used != 0 && !isConnected[e.ID] {
+			return true
+		}
+	}
+	return len(all.Silent) > 0
 }
 
 // listUnavailable returns "" if the S3 servers of all buckets have responded.

@@ -32,17 +32,17 @@ func (s *site) Fence(context.Context, iam.Index, time.Duration) nodeapi.Sidecars
 
 // Sidecars has a host without a gateway, and one for each gateway.
 func (s *site) Sidecars(context.Context) nodeapi.Sidecars {
-	all := nodeapi.Sidecars{Sidecars: make([]nodeapi.Sidecar, 1)}
+	all := nodeapi.Sidecars{Sidecars: []nodeapi.Sidecar{{Enrolment: "plain", Connected: true}}}
 	for _, gateway := range s.gateways {
-		host := nodeapi.Sidecar{Status: iam.SidecarStatus{Gateways: make([]iam.GatewayStatus, 1)}}
 		switch gateway {
 		case "cut-off":
 			all.Silent = []string{"node"}
-			continue
-		case "retired":
-			host.Enrolment = "deleted"
+		case "forgotten":
+		case "stopped", "retired":
+			all.Sidecars = append(all.Sidecars, nodeapi.Sidecar{Enrolment: gateway})
+		default:
+			all.Sidecars = append(all.Sidecars, nodeapi.Sidecar{Connected: true, Status: iam.SidecarStatus{Gateways: make([]iam.GatewayStatus, 1)}})
 		}
-		all.Sidecars = append(all.Sidecars, host)
 	}
 	return all
 }
@@ -52,7 +52,7 @@ func (s *site) AskGateways(_ context.Context, id, text string, _ time.Duration) 
 	var host nodeapi.HostResults
 	for _, gateway := range s.gateways {
 		var task v1.GatewayTask
-		if json.Unmarshal([]byte(text), &task) != nil || id != "" && id != gateway || slices.Contains([]string{"stopped", "cut-off", "retired"}, gateway) {
+		if json.Unmarshal([]byte(text), &task) != nil || id != "" && id != gateway || slices.Contains([]string{"stopped", "cut-off", "forgotten", "retired"}, gateway) {
 			continue
 		}
 		s.hasRule = s.hasRule && (task.Rules.DeleteFor == "" || gateway != "good")
@@ -93,12 +93,21 @@ func TestRulesAreReadAgainOnceTheNewOwnerIsConfirmed(t *testing.T) {
 		"a stopped gateway fails it":        {"stopped", "", true, "ask:", "cannot be read: photos (no gateway", true},
 		"so does an old one":                {"old", "", true, "ask:", "cannot be read: photos (no gateway", true},
 		"and one behind a silent node":      {"cut-off", "", true, "ask:", "cannot be read: photos (no gateway", true},
+		"and one that left long ago":        {"forgotten", "", true, "ask:", "cannot be read: photos (no gateway", true},
 		"but not beside one that responds":  {"stopped good", "delete_rules", false, "ask: fence ask: ask:good", "<nil> []", false},
 		"nor a retired one":                 {"retired", "", true, "ask: fence ask:", "<nil> [No gateway could read", true},
 		"a site without gateways is warned": {"", "", true, "ask: fence ask:", "<nil> [No gateway could read", true},
 	} {
 		s, c := &site{gateways: strings.Fields(row.gateways), hasRule: row.hasRule}, new(call.Call)
 		c.Node, c.View, c.HTTP = new(call.Node), state.Empty(), httptest.NewRequest("PUT", "/", nil)
+		c.View = c.View.Apply(1, []iam.Change{
+			{Enrolment: &iam.Enrolment{ID: "plain", Kind: iam.MemberSidecar, Used: 1}},
+			{Enrolment: &iam.Enrolment{ID: "unused", Kind: iam.MemberSidecar}},
+			{Enrolment: &iam.Enrolment{ID: "node", Kind: iam.MemberNode, Used: 1}},
+		})
+		if row.gateways == "forgotten" || row.gateways == "stopped" {
+			c.View = c.View.Apply(2, []iam.Change{{Enrolment: &iam.Enrolment{ID: row.gateways, Kind: iam.MemberSidecar, Used: 1}}})
+		}
 		c.Node.Gateways, c.Node.Sidecars = s, s
 		c.Form = map[string]string{row.flag: "true"}
 		err := CheckHandover(c, []string{"photos"})
