@@ -78,7 +78,7 @@ func startMinIO(t *testing.T, root credential, env ...string) *server {
 	env = append(env, "MINIO_ROOT_USER="+s.root.id, "MINIO_ROOT_PASSWORD="+s.root.secret,
 		"MINIO_CI_CD=1", "MINIO_UPDATE=off", "MINIO_BROWSER=off")
 	start(t, env, minioProgram, "server", filepath.Join(s.dir, "data"), "--address", address)
-	wait.Until(t, "MinIO is ready", func() bool { return answers(s.url + "/minio/health/ready") })
+	wait.Until(t, "MinIO is ready", func() bool { return answers(s.url + "/minio/health/cluster") }) // health/ready succeeds before that
 	return s
 }
 
