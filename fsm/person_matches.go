@@ -130,6 +130,7 @@ func (m *matcher) findMatches(person []*iam.User) (matches, cleared []iam.Unique
 		_, ok := m.view.ProvisionedUser(person[0].Account, id)
 		return !ok
 	}
+	cleared = slices.DeleteFunc(cleared, isObsolete)
 	matches = slices.DeleteFunc(sortedSet(matches), func(id iam.UniqueID) bool { return slices.Contains(cleared, id) || isObsolete(id) })
 	count := len(without(matches, isDeleted))
 	added := ofTokens
@@ -142,7 +143,7 @@ func (m *matcher) findMatches(person []*iam.User) (matches, cleared []iam.Unique
 			count++
 		}
 	}
-	return matches, slices.DeleteFunc(cleared, func(id iam.UniqueID) bool { return slices.Contains(matches, id) || isObsolete(id) })
+	return matches, slices.DeleteFunc(cleared, func(id iam.UniqueID) bool { return slices.Contains(matches, id) })
 }
 
 // isObsolete reports whether an externalId rules a match out, or the provisioned user was deleted before the person's newest token.

@@ -200,3 +200,15 @@ func TestAPersonHasALimitOfMatches(t *testing.T) {
 		t.Errorf("the user has %d matches", len(u.Matches))
 	}
 }
+
+func TestAClearedMatchThatAnIDRulesOutBlocksNoOther(t *testing.T) {
+	s, ann, _ := namesakeStore(t, iam.MatchLevel)
+	s.createUser("two", &iam.SCIM{Name: "ann@x"})
+	two, _ := s.machine.View().User(account, "two")
+	s.do(iam.UpdateUser{User: ann.Ref(), Unmatch: two.ID})
+	s.do(iam.Provision{On: two.Ref(), SCIM: &iam.SCIM{Name: "cy@x", ExternalID: "bob"}})
+	s.do(iam.Provision{On: ref(iam.KindUser, "one"), SCIM: &iam.SCIM{Name: "Ann@x"}})
+	if !s.inheritsDeny(&ann) {
+		t.Error("ann lacks the Deny of the provisioned user with her name")
+	}
+}
