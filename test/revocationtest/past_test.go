@@ -193,7 +193,13 @@ func (c *chronicle) play(steps int) {
 		c.steps[c.random.IntN(len(c.steps))]()
 		c.pass(time.Second)
 		rows := decode[v1.Access](c.tenant, c.v1(c.admin, "GET /v1/access?MaxItems=1000&resource=s3://"+c.bucket()+"/object", "")).Principals
-		c.moments = append(c.moments, moment{c.now(), rows, c.sampleReads()})
+		m := moment{c.now(), rows, c.sampleReads()}
+		for _, row := range rows {
+			if row.Access["read"].Action == "s3:GetObjectVersion" { // which a Deny of s3:GetObject leaves, and the samples do not use
+				delete(m.reads, row.Kind+" "+row.Name)
+			}
+		}
+		c.moments = append(c.moments, m)
 	}
 }
 
